@@ -67,9 +67,10 @@ BarrierRounds::Answer BarrierRounds::run(Instant deadline, const std::function<A
   return ask();
 }
 
-// A read runs a round of its own if it has no time to wait.  It also does so if its timeout differs
-// much from those of the waiting reads, because a listener derives from the timeout how long it
-// waits for one member.
+// Returns false if the read must run a round of its own.  That is so if its deadline is too near to
+// wait for a shared round, or if its timeout differs from those of the waiting reads by more than a
+// factor of two.  Timeouts matter because a listener derives from them how long it waits for one
+// member.
 bool BarrierRounds::may_share(Instant deadline) const {
   const Instant now = scheduler_.now();
   const Duration left = deadline - now;

@@ -45,7 +45,8 @@ class BarrierRounds {
   Answer lead(Round& round, const std::function<Answer()>& ask);
 
   Scheduler& scheduler_;
-  // The round that began last, while it runs; and the round for which reads wait, if any do.
+  // `newest_` is the round that began last, or null once that round has ended.  `next_` is the
+  // round for whose start reads are waiting, or null if no read waits.
   std::shared_ptr<Round> newest_;
   std::shared_ptr<Round> next_;
 };

@@ -80,7 +80,8 @@ Follower::Batch Follower::next_until(Instant deadline) {
   return {.kind = Kind::kNothingYet, .next = position_};
 }
 
-// Returns the first position that is left above `position_`, if that one is truncated or lost.
+// If `position_` was truncated or lost in a restore, returns the next position that the log still
+// has.  Otherwise returns nullopt.
 std::optional<Position> Follower::goes_on_at() const {
   const Log::Reader reader = node_.log().reader();
   const Position next = reader.gaps().skip(position_);
@@ -90,7 +91,8 @@ std::optional<Position> Follower::goes_on_at() const {
 
 Follower::Batch Follower::truncated(Position next) {
   reported_begin_ = next;
-  // A truncation is written after the last restore, so its slot is its position.
+  // `made_at` is a slot (restore_gaps.h), but needs no translation: the truncation was written
+  // after the last restore, and there slots and positions are equal.
   return {.kind = Kind::kTruncated, .next = next, .truncated_at = node_.image().begin().made_at};
 }
 

@@ -36,8 +36,8 @@ class Follower {
     // entries.
     kEntries,
     kNothingYet,  // The member learned nothing new before the timeout.
-    // The log was truncated past position(), and now begins at `next`.  Or a restore has lost that
-    // position, and the log goes on at `next`.
+    // The entry at position() is gone, because the log was truncated past it or a restore has lost
+    // it.  The log goes on at `next`.
     kTruncated,
   };
 

@@ -40,8 +40,9 @@ void record_result(Tracer& tracer,
   tracer.record(EventKind::kReadReturned, {op, outcome, range.first.value, range.last.value});
 }
 
-// A machine that has lost its state may hold entries of a restored log before it has the member
-// list, which says what positions they have.  It must not show them until then.
+// Returns true if this machine holds entries of a restored log, but not yet the member list, as can
+// happen after it has lost its state.  Only the list says which positions these entries have
+// (restore_gaps.h), so readers must not see them yet.
 bool lacks_gaps(const Proposer::Wiring& w) {
   const LogImage& image = w.replica.image();
   return !w.members.list() && image.metadata().status == Status::kEmpty &&
@@ -54,7 +55,8 @@ std::optional<Position> last_learned_slot(const LogImage& image) {
   return missing.previous();
 }
 
-// These turn the slots in a result into positions.
+// The store numbers the log densely, in *slots*, while callers see positions, which have gaps after
+// a restore (restore_gaps.h).  These functions turn the slots in a result into positions.
 
 std::optional<Position> in_positions(const Members& members, std::optional<Position> slot) {
   return slot ? std::optional(members.gaps().position_of(*slot)) : std::nullopt;
@@ -158,8 +160,8 @@ ReadResult<Log::Reader::Page> Log::Reader::read_positions(Position from,
   if (lacks_gaps(w_)) return tl::unexpected(ReadError{Kind::kMissing, from});
   if (const auto gap = gaps().around_start(from))
     return tl::unexpected(ReadError{Kind::kTruncated, from, gap});
-  // After kTruncated a reader may go on above the gap, so that error must not hide entries below
-  // it.
+  // A range that ends in a gap fails with kTruncated only if it has no position below the gap.  A
+  // reader skips the gap after that error, and would otherwise miss the entries below it.
   if (const auto gap = gaps().around(to)) {
     const Kind kind = from == gap->first ? Kind::kTruncated : Kind::kBadRange;
     return tl::unexpected(ReadError{kind, to, gap});
@@ -243,7 +245,8 @@ std::optional<ReadError> Log::Reader::await_begin(Instant deadline) {
 
 ReadResult<void> Log::Reader::await(Position to, Duration patience) {
   const Instant deadline = w_.scheduler.now() + patience;
-  // The member list may arrive during the wait, and give `to` a higher slot.
+  // This is a loop because the member list, which names the gaps of a restored log, may arrive
+  // during the wait.  `to` may then turn out to have a higher slot.
   while (!gaps().around_start(to)) {
     const Position slot = gaps().slot_of(to);
     if (w_.replica.image().first_missing(Position{}) > slot) return {};

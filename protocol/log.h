@@ -72,8 +72,9 @@ class Log {
       return last ? last->next() : beginning();
     }
 
-    // Returns the positions that restores have left out.  A read passes over them, but fails if it
-    // begins or ends among them.  The result is valid until the fiber waits.
+    // Returns the gaps: the ranges of positions that a restore from a backup has left out.  A read
+    // passes over a gap, but fails if it ends in one, or begins in one after the gap's first
+    // position.  The reference is valid until the calling fiber next waits.
     const RestoreGaps& gaps() const { return calls_.members.gaps(); }
 
     // Returns the entries of [from, to], both inclusive, in order.  Positions that hold no client
@@ -185,11 +186,11 @@ class Log {
     WriteResult append(Payload bytes, IdempotencyKey key = {});
 
     // Like append(), but the caller gives the entry's Unix time in milliseconds, which append()
-    // reads from the machine's clock.  Entries store no time until the log contains a member list.
-    // A membership change or `holdfast upgrade --finish` writes such a list.
+    // reads from the machine's clock.
     WriteResult append_at(std::uint64_t time_ms, Payload bytes, IdempotencyKey key = {});
 
-    // Like append_at(), for a time that may be unsure (Stamp::unsure_from).
+    // Like append_at(), but `time` can be marked as unsure, which means that no quorum of clocks
+    // has agreed on it (Stamp::unsure_from).
     WriteResult append_timed(EntryTime time, Payload bytes, IdempotencyKey key = {});
 
     // Like a call of append_timed() for each entry, all at the same moment, from one fiber.  Each
@@ -256,7 +257,7 @@ class Log {
  private:
   // Follower needs access to the replica, to wait until the replica learns more positions.
   friend class Follower;
-  // Node hashes the rounds for the model checker.
+  // Node needs access to the two BarrierRounds, to hash them for the model checker.
   friend class Node;
 
   Proposer::Wiring w_;
@@ -264,7 +265,8 @@ class Log {
   CatchUp& catchup_;
   Coordinator& coordinator_;
   MemberBarrier& member_barrier_;
-  // A voting member asks a quorum for its barriers, and a listener asks one member.
+  // A voting member runs a barrier by asking a quorum, and a listener by asking one member, so each
+  // way has its own rounds.
   BarrierRounds quorum_rounds_;
   BarrierRounds listener_rounds_;
   Calls calls_;

@@ -21,8 +21,9 @@ Overloaded(Handlers...) -> Overloaded<Handlers...>;
 
 bool is_by_member_or_upstream(const LineMessage& message) {
   const LineBody& body = message.body;
-  // A StandingRequest asks for a machine's state.  In a log that has a `founding`, a coordinator
-  // attaches its member list, so a request without one is not known to be a member's.
+  // A StandingRequest asks for a machine's state.  In a log that has a `founding`
+  // (protocol/model/founding.h), a coordinator attaches its member list to the request.  So a
+  // request without a list could come from any machine, and is not trusted.
   if (std::holds_alternative<StandingRequest>(body))
     return message.list || message.founding.empty();
   if (const auto* const standing = std::get_if<StandingReply>(&body))
@@ -260,8 +261,9 @@ bool Node::must_drop_for_overload(const Message& message) const {
 }
 
 // Returns true if the message must be dropped because its sender has another version of the member
-// list.  Votes and most requests need the same list on both sides.  Learned values and fetches are
-// valid under any list.  But values wait for the sender's newer list, which may say who reads them.
+// list.  Votes and most requests need the same list on both sides.  Fetch requests are valid under
+// any list.  So are learned values, but they are dropped while the sender's list is the newer one,
+// because that list may restrict which clients are allowed to read them.
 bool Node::is_fenced(const Envelope& envelope) {
   if (envelope.version == members_.version()) return false;
   peers_.settle_lists(envelope);
@@ -504,8 +506,9 @@ bool Node::report_term() {
   return true;
 }
 
-// A directory that begins to recover without a list is reported too, because it then talks to fewer
-// releases (protocol/server/follow_members.h).
+// Calls Callbacks::members if the member list has changed, and returns true if there was a change.
+// It also counts as a change when a directory without a list stops being EMPTY, because the member
+// must then refuse machines of the previous release (protocol/server/follow_members.h).
 bool Node::report_members() {
   const bool is_blank = !members_.list() && image().metadata().status == Status::kEmpty;
   if (std::exchange(was_blank_, is_blank) && !is_blank) members_reported_ = false;

@@ -53,7 +53,8 @@ class Node final : public Process, private ReplicaListener, private StateWatch {
     std::function<void(const StoreError&)> stopped;
     std::function<void(std::uint64_t term)> elected = {};
     std::function<void(std::uint64_t term, Failure reason)> lost = {};
-    // Runs after a step in which a new list took effect, or a directory without one left EMPTY.
+    // Runs after a step in which a new member list took effect, or in which a data directory that
+    // has no list stopped being EMPTY.
     std::function<void()> members = {};
     // Runs at the end of a step in which this newcomer (a machine that is not a member yet) learns
     // its id: either it is about to join under `id`, or it was member `id` and lost its disk.  The
@@ -112,7 +113,7 @@ class Node final : public Process, private ReplicaListener, private StateWatch {
   // The number of bytes that are queued in memory until the disk finishes its current write.
   std::size_t unwritten_bytes() const { return replica_.unwritten_bytes(); }
 
-  // The number of other members' requests for which this member reads records.
+  // The number of other members' requests that wait for a read of this member's stored records.
   std::size_t reads_in_flight() const { return replica_.reads_in_flight(); }
 
   // The size of the entries that this coordinator has in flight.
@@ -124,7 +125,8 @@ class Node final : public Process, private ReplicaListener, private StateWatch {
   // See CatchUp::fetched_bytes().
   std::uint64_t fetched_bytes() const { return catchup_.fetched_bytes(); }
 
-  // Every stored record has been checked, or written, within this time.  Absent without a scrub.
+  // The time within which every stored record was either written or verified by the scrub (the
+  // background check of the store).  Absent if there is no scrub.
   std::optional<Duration> scrub_age() const { return replica_.scrub_age(); }
 
   // Reports what this member is waiting for before it can vote.
@@ -161,9 +163,10 @@ class Node final : public Process, private ReplicaListener, private StateWatch {
     return changer_.await_current_list(deadline);
   }
 
-  // Durably takes the process at `address` as `member`, so that no other directory of that member
-  // counts here any more.  Fails with kDeadline if it does not answer as a voter, and with
-  // kBadMembers if it is an older copy.  Call only from a fiber.
+  // For a member that has moved to `address`: asks the process there for the history of its data
+  // directory, and stores that as the latest state of `member`, so that this node accepts no other
+  // directory of that member any more.  Fails with kDeadline if the process does not answer as a
+  // voter, and with kBadMembers if its directory is an older copy.  Call only from a fiber.
   ChangeResult mark_moved(NodeId member, const std::string& address, Instant deadline);
 
   // Says in words what an unfinished membership change is waiting for.  Empty unless this member is
@@ -224,7 +227,8 @@ class Node final : public Process, private ReplicaListener, private StateWatch {
 
   const Watermarks& watermarks() const { return witness_.remembered(); }
 
-  // Returns true if a frame waits until the boot of its sender is checked.
+  // Returns true if a received frame is being held back until this member has checked that its
+  // sender does not run on an older copy of its data directory (protocol/recovery/witness.h).
   bool holds_frames() const { return witness_.holds_frames(); }
 
   bool is_ready() const { return state_ == State::kReady; }

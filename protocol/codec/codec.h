@@ -47,13 +47,15 @@ struct RecordMark {
   // If true, this record's action is not learned, whatever the `learned_below` of other records
   // says.
   bool alone = false;
-  // WriteBatch::count if this is the highest record of its batch; otherwise 0.
+  // The highest record of a batch carries the directory's count of synced batches here
+  // (WriteBatch::count).  In all other records this is 0.
   std::uint64_t count = 0;
 
   bool operator==(const RecordMark&) const = default;
 };
 
-// The part of a stored run that a reader wants.
+// Selects what Codec::decode_run() returns of a *run*, which is one stored record that packs
+// several consecutive appends.
 struct RunPart {
   Interval positions{{}, Position::max()};
   bool has_payloads = true;
@@ -98,14 +100,16 @@ class Codec {
   tl::expected<Record, CodecError> outline_record(std::string_view bytes,
                                                   RecordMark* mark = nullptr);
 
-  // Encodes several actions as one record.  Requires: continues_run() holds from each to the next.
+  // Encodes several actions as one record, called a run.  Requires: continues_run() is true for
+  // each action and the one after it.
   void encode_run(std::span<const Action* const> actions, std::string& out, const RecordMark& mark);
 
-  // True for what encode_run() has made, which decode_record() refuses.
+  // Returns true if `record` is a run.  A run needs decode_run(), because decode_record() refuses
+  // it.
   static bool is_run(std::string_view record);
 
-  // Appends the wanted actions to `out`, and verifies their checksums.  Returns the positions of
-  // the whole run.
+  // Appends the actions that `wanted` selects to `out`, and verifies their checksums.  Returns the
+  // range of positions of the whole run.
   tl::expected<Interval, CodecError> decode_run(std::string_view record,
                                                 const RunPart& wanted,
                                                 std::vector<Action>& out,

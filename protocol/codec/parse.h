@@ -35,7 +35,8 @@ class Parser {
   explicit Parser(Payloads payloads, Origin origin) : payloads_(payloads), origin_(origin) {}
 
   bool record(log::Record& in, Record& out, RecordMark& mark);
-  // `positions` names the wanted ones, and receives those of the whole run.
+  // On entry, `positions` says which actions to append to `out`.  On return, it holds the range of
+  // positions of the whole run.
   bool run_record(const log::Record& in,
                   Interval& positions,
                   std::vector<Action>& out,

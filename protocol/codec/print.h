@@ -22,7 +22,8 @@ void print(const StoreSummary& summary, log::Summary& out);
 void print(const Envelope& envelope, wire::Envelope& out);
 void print(const LineMessage& message, wire::LineMessage& out);
 
-// The two parts of a run.  The second function appends to `out`.
+// These two print a run in two parts: the ballots that all its actions share, and the entries.
+// print_entries() appends to `out`, which need not be empty.
 void print_ballots(const Action& first, log::Run& out);
 void print_entries(std::span<const Action* const> run, std::string& out);
 

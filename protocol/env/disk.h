@@ -35,7 +35,8 @@ class Disk {
   // any file operation, or drop the job entirely; `done` then never runs.
   virtual void submit(Lane lane, Job job, Done done) = 0;
 
-  // Returns the lane for deletions.  A disk gets jobs for Lane::kFree only if it names it here.
+  // Returns the lane to which deletions should be submitted.  A disk that does not override this
+  // never gets a job for Lane::kFree.
   virtual Lane freeing_lane() const { return Lane::kBulk; }
 };
 

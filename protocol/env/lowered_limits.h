@@ -50,7 +50,7 @@ enum class Limit : std::uint8_t {
       kCount
 };
 
-// A value for each Limit; 0 keeps the constant.
+// The lowered value of each Limit.  0 means that the limit keeps its production value.
 using LimitValues = std::array<std::uint64_t, static_cast<std::size_t>(Limit::kCount)>;
 
 // Lowers the limits for the calling thread while this object exists.  Only simulations create one.

@@ -29,18 +29,22 @@ struct FrameLabel {
 struct LinkView {
   // True if there is no connection to the machine.
   bool is_down = false;
-  // True if both ends confirm what they receive.  Otherwise only `round_trip` may be known.
+  // True if the link is *paced*: the other end confirms the bytes that it receives
+  // (protocol/link/pacer.h).  If false, none of the fields below is known, except perhaps
+  // `round_trip`.
   bool is_paced = false;
   Duration round_trip;
-  // The bytes that may be on their way at once, which follow the link's bandwidth.
+  // How many unconfirmed bytes the sender allows in flight.  This adapts to the link's bandwidth.
   std::uint64_t window_bytes = 0;
   // The age of the oldest frame, except urgent ones, whose arrival has not been confirmed.
   Duration queued_for;
-  // True if many bytes wait for their confirmation.  `sent_ago` is then the time since the last.
+  // True during a long transfer, when many bytes are not confirmed yet.  `sent_ago` is then the
+  // time since the last confirmation or, if there was none, since the transfer began.
   bool is_sending = false;
   Duration sent_ago;
-  // The bytes that have arrived, and those that the other machine has queued for this one.  While
-  // it has any, `received_ago` is the time since the last bytes arrived.
+  // `received_bytes` counts the bytes that have arrived.  `expected_bytes` is how many more the
+  // other machine has queued for this one.  While that is above 0, `received_ago` is the time since
+  // bytes last arrived.
   std::uint64_t received_bytes = 0;
   std::uint64_t expected_bytes = 0;
   Duration received_ago;
@@ -64,7 +68,8 @@ class Network {
   // Like send(), for a sender that knows the frame's label.
   virtual void send_labelled(NodeId to, Frame frame, FrameLabel) { send(to, std::move(frame)); }
 
-  // Reports FrameLabel::kind of the frame that the node is handling, once it has decoded it.
+  // The node calls this once it has decoded an incoming frame, so that the network can count the
+  // frame by its kind (FrameLabel::kind) without parsing it again.
   virtual void note_kind(std::uint8_t) {}
 
   // Returns what is known about the link to a member.  Call it only within a step.

@@ -28,8 +28,10 @@ class Tracer {
                       std::initializer_list<std::uint64_t> words,
                       std::string_view bytes = {}) = 0;
 
-  // May be asked before an event about the append at `position`.  Returns true if the tracer has
-  // only counted that event, because it follows one of the same kind for the position before.
+  // Lets a tracer abbreviate a series of appends.  The node may call this before it records an
+  // event about the append at `position`.  If the tracer's last such event had the same kind and
+  // was for the position before, the tracer may merely count the new one and return true.  The node
+  // then does not record the event.
   virtual bool extends_run(EventKind /*kind*/, std::uint64_t /*position*/) { return false; }
 
   // Records that the node has reached a coverage point.

@@ -1,6 +1,6 @@
 #pragma once
 
-// The step of time in the tests of fibers.
+// The unit of time that the tests of fibers use.
 
 #include "protocol/env/time.h"
 

@@ -160,7 +160,8 @@ std::string_view refusal_in(const Welcome& welcome, const Hello& own) {
     return verdict_text(welcome.verdict);
   }
   if (own.party != Party::kClient) return version_refusal(welcome.version, own);
-  // Only the members' port names its process, and its versions say nothing about those of clients.
+  // Only the members' port sets `process`, so this client has called the wrong port.  The version
+  // in that welcome is one of the members' protocol, and says nothing about the clients' protocol.
   if (welcome.process != 0) return verdict_text(Verdict::kParty);
   if (welcome.version >= kClientVersionMin) return verdict_text(Verdict::kVersion);
   return "no common version of the wire protocol: the machine runs a release before 0.4.0; upgrade "

@@ -20,21 +20,24 @@ namespace holdfast::protocol_link {
 // The newest and the oldest version of the protocol between members that this release supports.  A
 // release that adds a version also supports the previous one, so that members can be upgraded or
 // downgraded one at a time.  Each connection uses the newest version that both sides support.
-// Version 6 has the frames of version 5, and says that the machine reads format 5.
+// Versions 5 and 6 have the same frames.  By offering version 6, a machine says that it can read
+// logs in format 5 (kFormat5 in protocol/model/member_list.h).
 inline constexpr std::uint16_t kWireVersion = 6;
 inline constexpr std::uint16_t kWireVersionMin = 5;
 
 // The same for the protocol between clients and members.
 inline constexpr std::uint16_t kClientVersion = 7;
 inline constexpr std::uint16_t kClientVersionMin = 6;
-// From this version on, clients know the gaps that a restore leaves, and the order of streams.
+// The first version of the clients' protocol that has fields for the gaps that a restore leaves in
+// the positions, and for the order of a stream's appends.
 inline constexpr std::uint16_t kGapsVersion = 7;
 
 // Maximum size of a hello or a welcome.  Longer ones are not read.
 inline constexpr std::size_t kHelloBytesMax = 64;
 
 // The value of Hello::config with which a client says that it comes to write, to administer or to
-// report on the cluster.  A full member may still take it.
+// report on the cluster.  A member that has reached its limit on clients may still accept such a
+// client.
 inline constexpr std::uint64_t kUrgentClient = 1;
 
 enum class Party : std::uint8_t {
@@ -43,10 +46,11 @@ enum class Party : std::uint8_t {
   kNonVoter = 3,  // on the members' port: a non-voting machine, or a member that calls one
 };
 
-// What a machine runs on its log.  Machines of different kinds refuse each other, so that one
-// without the service never learns, coordinates or truncates the log of a service (ADR 0030).
+// Says whether a machine runs a replicated service on its log.  Machines with and without a service
+// refuse each other's connections, so that a machine without the service never learns, coordinates
+// or truncates the log of a service (ADR 0030).
 enum class Program : std::uint8_t {
-  kUnstated = 0,  // a client, a question of a command, or release 0.4.0
+  kUnstated = 0,  // never refused; sent by clients, command-line tools and release 0.4.0
   kPlain = 1,
   kService = 2,
 };
@@ -95,8 +99,8 @@ enum class Verdict : std::uint8_t {
 // numeric value, because a later release may have more verdicts.
 std::string_view verdict_text(Verdict verdict);
 
-// Returns the text for Verdict::kVersion on a port whose hello is `own`.  `newest` is the newest
-// version of the other side, which tells what must be done.
+// Returns the text for Verdict::kVersion.  `own` is this side's hello, and `newest` is the newest
+// version that the other side supports.  The advice in the text depends on the two.
 std::string_view version_refusal(std::uint16_t newest, const Hello& own);
 
 std::string encode(const Hello& hello);
@@ -115,7 +119,8 @@ struct Welcome {
   std::uint64_t challenge = 0;
   // Hello::process of the answering side.
   std::uint64_t process = 0;
-  // With `process`, for a guest: the wall clock of the answering side in Unix milliseconds, or 0.
+  // The wall clock of the answering side in Unix milliseconds, or 0.  It is set only for a caller
+  // of Party::kNonVoter, and is sent only if `process` is not 0.
   std::uint64_t clock_ms = 0;
 
   bool operator==(const Welcome&) const = default;

@@ -349,8 +349,8 @@ class Mesh::Caller {
   }
 
   // Returns true if this connection stays open although `rival`, a second process with the same
-  // member id, has connected.  The process wins that connects from the host at which this machine
-  // reaches the member.  If both or neither do, the rival wins only once this connection is kTurns
+  // member id, has connected.  If only one of the two connects from the host at which this machine
+  // reaches the member, that one wins.  Otherwise the rival wins once this connection is kTurns
   // old, because always keeping the wrong one would shut the real member out forever.
   bool holds_out_against(const Caller& rival) const {
     if (!is_contested_) return false;
@@ -498,8 +498,8 @@ void Mesh::follow(const std::vector<MemberAddress>& members, std::uint64_t found
   if (!is_member) links_.clear();
   // The link to a removed member is dropped if a present member now has its address.
   std::erase_if(links_, [&](const auto& entry) {
-    // The link to a present member always stays.  Two members may have exchanged their addresses
-    // before the list says so.
+    // The link to a present member stays even if another member is listed at its address, because
+    // two members may have exchanged their addresses before the list says so.
     const bool stays = std::ranges::count(members, entry.first, &MemberAddress::id) != 0;
     return !stays && std::ranges::any_of(members, [&](const MemberAddress& member) {
       return member.id != entry.first && member.address == entry.second->address();
@@ -520,7 +520,9 @@ void Mesh::follow(const std::vector<MemberAddress>& members, std::uint64_t found
   }
 }
 
-// A frame of an incoming connection may be on the stack, so those end only with their next frame.
+// Only outgoing connections are closed here.  This function may be running within the delivery of a
+// frame from an incoming connection, so an incoming connection whose version is too old is closed
+// only when its next frame arrives.
 void Mesh::require_version(std::uint16_t version) {
   const bool is_lower = version < std::exchange(options_.hello.version_min, version);
   for (const auto& [member, link] : links_)
@@ -559,7 +561,8 @@ void Mesh::send_report(NodeId to, std::string_view report) {
   maybe(link->second->send(frame, {.is_urgent = true}));
 }
 
-// The frame is parsed for its kind only if the node has not decoded it.
+// The counters need the frame's kind.  The node normally reports it through note_kind(), so the
+// frame is parsed here only if the node has not done so.
 void Mesh::deliver(NodeId from, const Frame& frame) {
   if (frame->starts_with(kReportPrefix)) {
     if (take_report_) take_report_(from, std::string_view(*frame).substr(kReportPrefix.size()));
@@ -570,7 +573,8 @@ void Mesh::deliver(NodeId from, const Frame& frame) {
   count(noted_kind_ != 0 ? noted_kind_ : kind_of(frame), &FrameCounts::received);
 }
 
-// A member sends on its own connection, and receives on the one that the other member has opened.
+// Combines two connections, because this member sends on the one that it has opened, and receives
+// on the one that `member` has opened.
 LinkView Mesh::view_of(NodeId member) {
   const auto link = links_.find(member);
   LinkView view = link == links_.end() ? LinkView{.is_down = true} : link->second->view();

@@ -48,9 +48,10 @@ struct NetworkOptions {
   // list that includes this machine.
   bool is_newcomer = false;
 
-  // The limit on frames follows no setting, because a machine must be able to copy whatever was
-  // stored under earlier settings.  It holds the largest entry, behind the largest answer to a
-  // fetch, each of 64 MiB, with the fields of their positions and a member list.
+  // The limit on the size of a frame does not depend on any setting, because a machine must be able
+  // to copy whatever was stored under earlier settings.  It leaves room for the largest answer to a
+  // fetch (64 MiB), one more entry of the largest size (64 MiB), the other fields of their
+  // positions, and a member list.
   Connection::Limits limits{.frame_bytes_max = 160 << 20, .queue_bytes_max = 64 << 20};
 
   // If set, incoming and outgoing connections between members use TLS only.  Only the socket
@@ -109,8 +110,9 @@ struct LinkState {
 // other member and uses it only for sending; it receives on the connections that the others have
 // opened.  When a connection ends, its queued frames are lost and the member connects again.
 //
-// If two processes call under one id, the one that answers at that member's address is heard.  The
-// other process displaces no connection, and its frames are dropped.
+// If two processes connect with the same member id, this machine listens to the one that answers at
+// that member's address.  The other process cannot displace a connection, and its frames are
+// dropped.
 class Mesh : public Network {
  public:
   // The mesh's dependencies.  The referenced objects must outlive the mesh.
@@ -155,8 +157,9 @@ class Mesh : public Network {
 
   void note_kind(std::uint8_t kind) override { noted_kind_ = kind; }
 
-  // A *report* is a short frame between the members' services, which the node never gets.  It is
-  // dropped unless the connection is up.
+  // A *report* is a short frame that the replicated services of two members exchange.  It goes to
+  // the function given to take_reports(), and never to the node.  A report is dropped if the
+  // connection to `to` is down.
   void send_report(NodeId to, std::string_view report);
 
   void take_reports(std::function<void(NodeId from, std::string_view report)> take) {
@@ -170,17 +173,18 @@ class Mesh : public Network {
   // the log began.  Hellos carry that digest to identify the log.
   void follow(const std::vector<MemberAddress>& members, std::uint64_t founders);
 
-  // Refuses machines that speak no version from `version` on, with or without a vote.  No further
-  // frame of theirs is delivered, and their connections end.  If `version` is lower than before,
-  // the members that are not connected are called at once.  Until the first call, the requirement
-  // is `version_min` of NetworkOptions::hello.
+  // From now on, refuses members and non-voting machines that support only protocol versions below
+  // `version`.  No further frame of theirs is delivered, and their connections end.  If `version`
+  // is lower than before, the members that are not connected are called at once.  Until the first
+  // call, the requirement is `version_min` of NetworkOptions::hello.
   void require_version(std::uint16_t version);
 
   // Sets the source of Welcome::clock_ms.
   void tell_time(std::function<std::uint64_t()> wall_ms) { wall_ms_ = std::move(wall_ms); }
 
-  // Calls `member` at `address`, until follow() is given another address for it than the present
-  // list has.  Does nothing if this machine does not call that member.
+  // Connects to `member` at `address` instead of at its address in the member list.  This lasts
+  // until follow() is given a list in which that member's address has changed.  Does nothing if
+  // this machine has no link to that member.
   void call_at(NodeId member, const Address& address);
 
   // Returns the address of the established connection to `member`, if there is one.
@@ -241,7 +245,7 @@ class Mesh : public Network {
 
   NonVoterPort lines_;
   std::map<NodeId, std::unique_ptr<Link>> links_;
-  // The listed address of each member that call_at() has given another.
+  // For each member that call_at() has redirected, the address that it has in the member list.
   std::map<NodeId, Address> replaced_;
   // The ids that are allowed to connect as members.
   std::set<NodeId> members_;

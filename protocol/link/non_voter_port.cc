@@ -10,8 +10,8 @@
 namespace holdfast::protocol_link {
 namespace {
 
-// Frames on these connections have no labels.  A small one needs no receipt, so it counts as
-// urgent.
+// Frames on these connections have no FrameLabel that says whether they are urgent, so their size
+// decides.  A small frame is sent as urgent, which also saves the receipt for it.
 void send_by_size(Pacer& pacer, Frame frame) {
   constexpr std::size_t kSmallBytes = 1 << 10;
   const bool is_urgent = frame->size() <= kSmallBytes;

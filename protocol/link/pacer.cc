@@ -23,7 +23,8 @@ constexpr std::uint8_t kLastPiece = 8;
 
 // A queued frame takes about this much memory in addition to its bytes.
 constexpr std::size_t kQueueEntryBytes = 64;
-// A receipt that takes longer says more about a paused process or a clock than about the link.
+// Measured times are capped at this value, because a receipt that takes longer points to a paused
+// process or a clock jump, and not to a slow link.
 constexpr Duration kLongestSample = Duration::seconds(4);
 
 }  // namespace
@@ -39,7 +40,8 @@ Pacer::Pacer(Loop& loop, Connection& connection, const Connection::Limits& limit
                      if (asked_ < sent_) ask();
                    }),
       probe_due_(loop, [this] { on_probe_due(); }) {
-  // The connection must not refuse a piece, so this class applies the limit on the queue.
+  // The connection must never refuse a piece of a frame, so its own limit on the send queue is
+  // lifted, and this class enforces that limit instead.
   Connection::Limits unlimited = limits;
   unlimited.queue_bytes_max = std::numeric_limits<std::size_t>::max() / 2;
   connection_.set_limits(unlimited);
@@ -59,16 +61,17 @@ std::size_t Pacer::queued_bytes() const {
   return connection_.queued_bytes() + (accepted_ - sent_) + queue_.size() * kQueueEntryBytes;
 }
 
-// Returns the time in which the link should carry a window.
+// Returns the time that the link should need to deliver one window: a round trip plus a margin.
 Duration Pacer::aim() const {
   const Duration trip = round_trip_.value_or(Duration());
-  // A longer round trip comes from the queues of other connections, and this one must not add as
-  // much again.
+  // The margin is another round trip, but at most `distance_`.  Any time above that comes from the
+  // queues of other connections, and this connection must not add as much delay again.
   return trip + std::max(std::min(trip, distance_), pace_.delay);
 }
 
-// The link may have become slower while its window was not used.  A whole window would then fill a
-// queue in the network, and hold up even the acknowledgements of TCP.
+// Halves the window for each aim() in which it was not used, because the link may have become
+// slower meanwhile.  A whole window would then fill a queue in the network, and hold up even the
+// acknowledgements of TCP.
 void Pacer::shrink_if_unused(Instant now) {
   for (; window_ > pace_.window_bytes_min && confirmed_at_ + aim() < now;
        confirmed_at_ = confirmed_at_ + aim())
@@ -106,7 +109,8 @@ void Pacer::flush() {
 void Pacer::pump() {
   while (!queue_.empty() && in_flight() < window_)
     send_next();
-  // An urgent frame may now overtake the waiting ones, so the other side must know of them first.
+  // Tells the other side when frames begin or cease to wait here.  An urgent frame can overtake the
+  // waiting ones, so the other side must know beforehand that they are still to come.
   if (has_announced_more_ == queue_.empty()) ask();
   if (asked_ < sent_ && !receipt_due_.is_set()) receipt_due_.set(loop_.now() + pace_.receipt_delay);
 }
@@ -204,7 +208,8 @@ tl::expected<Frame, std::string> Pacer::take_own(std::string_view frame) {
     return tl::unexpected("it sent a frame of more than the " +
                           std::to_string(limits_.frame_bytes_max) + " bytes allowed");
   }
-  // Receipts must not be dropped, so this check bounds their memory instead.
+  // A receipt is sent even if the send queue is full.  So a peer that asks for receipts and never
+  // reads them could use up all memory, and is disconnected instead.
   const std::size_t room = std::max(limits_.queue_bytes_max, filled_to_);
   if (connection_.queued_bytes() > room * 2 + pace_.window_bytes_max)
     return tl::unexpected(std::string("it asks for receipts, and does not read them"));

@@ -28,9 +28,11 @@ struct Pace {
   std::size_t window_bytes_min = 16 << 10;
   std::size_t window_bytes_max = 16 << 20;
   std::size_t piece_bytes_max = 32 << 10;
-  // The window holds what the link carries in a round trip and this time, or in two round trips.
+  // The window is sized to hold what the link carries in one round trip plus a margin.  The margin
+  // is at least `delay`, and on a distant link is another round trip.
   Duration delay = Duration::milliseconds(100);
-  // The sender asks for a receipt this long after it has sent less than a piece.
+  // If less than a piece was sent since the last request for a receipt, the sender waits this long
+  // before it asks for one.
   Duration receipt_delay = Duration::milliseconds(20);
   // A connection to a member measures its round trip at this interval, also while it is idle.
   Duration probe_interval = Duration::seconds(1);
@@ -49,11 +51,13 @@ class Pacer {
   // some room for urgent ones.
   bool send(Frame frame, bool is_urgent);
 
-  // Passes all waiting frames to the connection, which is about to be finished.
+  // Passes all waiting frames to the connection, regardless of the window.  Call it before
+  // Connection::finish().
   void flush();
 
-  // Call with each frame that arrives on the connection.  Returns the sender's frame that it
-  // completes, or null.  After an error the connection must be closed.
+  // Call with each frame that arrives on the connection.  Returns a frame as the other side passed
+  // it to send(), or null if `arrived` was only a receipt, a request for one, or a piece other than
+  // the last.  After an error the connection must be closed.
   tl::expected<Frame, std::string> take(const Frame& arrived);
 
   // Returns the memory used by the frames that wait here or in the connection.
@@ -68,7 +72,8 @@ class Pacer {
   static std::string describe(std::string_view frame);
 
  private:
-  // A moment at which a count of bytes reached `upto`.
+  // A place in the stream of non-urgent bytes (`upto`), and the time at which the frame that ends
+  // there was queued, or the receipt for it was requested.
   struct Mark {
     std::uint64_t upto = 0;
     Instant at;
@@ -97,13 +102,15 @@ class Pacer {
   // The frames that have not been sent completely, and how much of the first has been sent.
   std::deque<Frame> queue_;
   std::size_t offset_ = 0;
-  // These count the bytes of all frames that are not urgent: those that send() has accepted, that
-  // were passed to the connection, for which a receipt was asked, and for which it has arrived.
+  // Running totals of the bytes of non-urgent frames.  `accepted_` counts those that send() has
+  // taken, and `sent_` those passed to the connection.  `asked_` counts those for which a receipt
+  // was requested, and `delivered_` those for which the receipt has arrived.
   std::uint64_t accepted_ = 0;
   std::uint64_t sent_ = 0;
   std::uint64_t asked_ = 0;
   std::uint64_t delivered_ = 0;
-  // The end of each frame that has no receipt yet, and each unanswered request for a receipt.
+  // `frames_` has a mark for the end of each frame that has no receipt yet.  `asks_` has one for
+  // each unanswered request for a receipt.
   std::deque<Mark> frames_;
   std::deque<Mark> asks_;
   // The value of queued_bytes() after send() last accepted a frame that is not urgent.
@@ -114,7 +121,8 @@ class Pacer {
   // When a receipt last confirmed that the link carries at least half of the window.
   Instant confirmed_at_;
   std::optional<Duration> round_trip_;
-  // The shortest round trip of this connection, and at most that between the farthest regions.
+  // The shortest round trip that this connection has had.  It starts at the round trip between the
+  // most distant regions, and so is never above that.
   Duration distance_ = Duration::milliseconds(300);
   // When the last receipt arrived or, if that is later, when bytes began to wait for one.
   Instant delivered_at_;

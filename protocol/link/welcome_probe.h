@@ -1,7 +1,7 @@
 #pragma once
 
-// Gets a welcome from the process that answers at a member's address now, without disturbing the
-// connection to that member.
+// Finds out which process answers at a member's address now, by getting a welcome (hello.h) from
+// it.  The probe has a connection of its own, so the existing one to that member is not disturbed.
 
 #include <functional>
 #include <memory>
@@ -16,8 +16,8 @@ namespace holdfast::protocol_link {
 
 class WelcomeProbe {
  public:
-  // Calls `address` as a guest.  `found` runs once if the call is welcomed, and else never.  It may
-  // destroy this object.
+  // Connects to `address` as a machine without a vote.  `found` runs once if the other side accepts
+  // the hello, and otherwise never.  `found` is allowed to destroy this object.
   WelcomeProbe(Loop& loop,
                const Dial& dial,
                const Address& address,

@@ -92,7 +92,8 @@ ChangeResult Changer::change(std::vector<ListedMember> goal,
   if (open == OpenGoal::kReplaced) news_.await([&] { return !stepping_; });
   if (!coordinator_.elected()) return {.failure = Failure::kNotElected};
   MemberList list = w_.members.describe();
-  // A change of the settings that this call has waited for is no obstacle.
+  // While this call waited, a change of settings may have raised the list's version.  That is no
+  // reason to refuse, so only members_version() must be unchanged.
   if (version && (!was_current || list.members_version() != members_before)) {
     return {.failure = Failure::kBusy, .why = "the members have changed in the meantime"};
   }
@@ -135,15 +136,17 @@ ChangeResult Changer::change_settings(const ListEdit& edit, Instant deadline) {
 
 // Writes `next`, which differs from the present list only in its settings, as the next list.
 ChangeResult Changer::write_settings(MemberList next) {
-  // Operators see a log's first list as version 1, as they do in a new log.
+  // Operators see the version minus `retention_changes`.  A log's first list is not counted there,
+  // so that it shows as version 1, as it does in a new log.
   if (next.version++ != 0) ++next.retention_changes;
   const Stepping stepping(*this);
   changes_retention_ = true;
   return coordinator_.change_members(std::move(next));
 }
 
-// Brings the list of an older log to format 4.  This is an ordinary list, and a quorum is enough:
-// until it is chosen, members of this release do not talk to those of earlier ones.
+// Brings the member list of an older log to format 4.  Unlike a later format, this one needs only a
+// quorum and not every member, because members of this release do not talk to those of earlier
+// releases until the list is chosen.
 ChangeResult Changer::migrate_list() {
   MemberList next = w_.members.describe();
   next.format = kFormat4;

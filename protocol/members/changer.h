@@ -66,8 +66,8 @@ class Changer {
   using ListEdit = std::function<std::string(MemberList&)>;
   ChangeResult change_settings(const ListEdit& edit, Instant deadline);
 
-  // Waits until drive() has migrated the list of an older log, as all functions above do first.
-  // Fails with kBusy or kNotElected.  Call only from a fiber.
+  // Waits until drive() has brought the member list of an older log to format 4.  The functions
+  // above all begin with this wait.  Fails with kBusy or kNotElected.  Call only from a fiber.
   ChangeResult await_current_list(Instant deadline);
 
   // The background loop that migrates an older list and continues an unfinished change while this

@@ -74,10 +74,11 @@ Duration Feeds::age() const {
 
 bool Feeds::knows_settings() const {
   const Metadata& metadata = w_.replica.image().metadata();
-  // A rebuilt store has kept its entries and lost its list.  The first list that it is told may
-  // come from a machine that is behind those entries.
+  // A store that was rebuilt after damage has kept its entries, but lost its member list.  The
+  // first list that it receives may be older than those entries, so having a list is not enough.
   if (metadata.is_rebuilt_empty()) return freshness_.has_heard_of_all();
-  // A voter or an upstream without a list shows that the log has none.
+  // Having no list is fine if this directory is not EMPTY, or if an upstream has served it without
+  // sending a list.  Either shows that the log has no list.
   return w_.members.list() || metadata.status != Status::kEmpty || listener_.was_fed();
 }
 
@@ -105,7 +106,9 @@ FeedRefusal Feeds::judge(ConnectionId line, const FeedRequest& request) {
   if (path.size() >= Listener::kDepthMax) return FeedRefusal::kTooDeep;
   if (votes() && !keeps_age()) freshness_.restart(w_.scheduler.now());
   const bool is_old = has_elector() ? is_out_of_touch() : age() > feed_hold(w_.options) * kHoldsOld;
-  // On a link that has just become slow, the coordinator's news arrives behind its entries.
+  // On a link that has just become slow, the coordinator's announcements are stuck behind its
+  // entries.  So a high age is excused while bytes still move and this machine has every position
+  // that it has heard of.
   const bool is_news_late =
       freshness_.complete_at() == freshness_.heard_at() && Links(w_).any_moves();
   if (is_old && !is_news_late && !request.last_resort) return FeedRefusal::kOutOfDate;

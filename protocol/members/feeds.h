@@ -46,8 +46,9 @@ class Feeds {
 
   void on_line_end(ConnectionId line) { places_.erase(line); }
 
-  // Keeps the places of listeners whose last reply is still moving on their connections, so that
-  // they cannot ask again yet.  Call it at each alarm.
+  // A listener that sends no request for a while loses its place on this machine's list.  This
+  // keeps the places of listeners that cannot ask yet, because their last reply is still being
+  // transferred.  Call it at each alarm.
   void keep_places();
 
   // Returns the number of listeners that have sent a request recently.
@@ -60,7 +61,8 @@ class Feeds {
     std::string client_address;
     std::string http_address;
     DirectoryId directory;
-    // Without the member list, the machine may still turn out to be a member that lost its disk.
+    // True if the listener has no member list yet, although this machine has one.  The listener may
+    // then still turn out to be a member that has lost its disk.
     bool lacks_list = false;
   };
 
@@ -70,16 +72,17 @@ class Feeds {
   // listener has this address.
   bool kick(std::string_view address);
 
-  // Returns the time since this machine last had every position that a coordinator then called
-  // chosen, or since its start (freshness.h).
+  // Returns this machine's *age*: the time since it last had every position that the coordinator
+  // knew to be chosen, or since its start if it never had (freshness.h).
   Duration age() const;
 
-  // Returns true if the age is so high that readers should use another machine.  Always false where
-  // the application elects.
+  // Returns true if the age is so high that readers should use another machine.  Always false if
+  // the application starts elections itself (NodeOptions::elections).
   bool is_out_of_touch() const;
 
-  // Returns false while this machine may have entries that are newer than its member list, and so
-  // cannot tell who may read them (docs/internals/proofs.md, Roles and revocations).
+  // Returns false while this machine might have entries that are newer than its member list.  The
+  // list holds the clients' roles, so the machine then cannot tell who is allowed to read those
+  // entries (docs/internals/proofs.md, Roles and revocations).
   bool knows_settings() const;
 
   // Hashes all state that affects future behaviour, so that the model checker can compare states.
@@ -96,8 +99,9 @@ class Feeds {
 
   bool has_elector() const { return w_.options.elections == Elections::kByElector; }
 
-  // Where the application elects, a log may have no coordinator for long, and only listeners ask
-  // for the age.  It then counts from the arrival of the first listener.
+  // If the application starts elections itself, a log can be without a coordinator for a long time,
+  // and only listeners need the age.  So it is then tracked only while there are listeners, and
+  // counts from the arrival of the first one.
   bool keeps_age() const { return has_elector() || !places_.empty(); }
 
   std::vector<DirectoryId> path() const;

@@ -1,8 +1,9 @@
 #pragma once
 
-// Freshness keeps the last time at which this machine had every position that a coordinator then
-// called chosen.  The time since then is the machine's *age*.  The age only helps readers and
-// listeners to choose a source; agreement does not depend on it.
+// Freshness tracks when this machine was last up to date, which means that it had every position
+// that the coordinator then knew to be chosen.  The time since then is the machine's *age*.  The
+// age only helps readers and listeners to choose a source; agreement does not depend on it.  A
+// coordinator's announcement of how far the log is chosen is called *news* here.
 
 #include <algorithm>
 
@@ -14,7 +15,8 @@
 
 namespace holdfast {
 
-// Returns the age above which a member is *out of touch*.  An election takes less time.
+// Returns the age above which a member is *out of touch*, so that readers should use another.  The
+// limit is longer than an election normally takes.
 inline Duration age_limit(const NodeOptions& options) {
   return options.election_timeout * 5;
 }
@@ -30,7 +32,7 @@ class Freshness {
     awaited_ = latest_ = {.next = {}, .at = now};
   }
 
-  // Notes that at the time `at` a coordinator called all positions up to `upto` chosen.
+  // Notes that at the time `at` a coordinator announced that all positions up to `upto` are chosen.
   void hear(Position upto, Instant at) {
     complete_at_ = complete_at();
     latest_ = {upto.next(), std::max(at, latest_.at)};
@@ -38,7 +40,8 @@ class Freshness {
     if (at >= started_ && image_.end() <= upto) has_heard_of_all_ = true;
   }
 
-  // True once news that is younger than the start has called all stored positions chosen.
+  // Returns true once an announcement made after restart() has covered every position that this
+  // machine stores.
   bool has_heard_of_all() const { return has_heard_of_all_; }
 
   Instant complete_at() const {
@@ -46,7 +49,8 @@ class Freshness {
     return has(awaited_) ? std::max(awaited_.at, complete_at_) : complete_at_;
   }
 
-  // Returns the time of the latest news, whether or not this machine has its positions.
+  // Returns the time of the latest announcement, whether or not this machine has all the positions
+  // that it covers.
   Instant heard_at() const { return latest_.at; }
 
   // Hashes all state that affects future behaviour, so that the model checker can compare states.
@@ -61,7 +65,7 @@ class Freshness {
 
  private:
   struct News {
-    // The first position that was not called chosen.
+    // The first position that the announcement does not cover.
     Position next;
     Instant at;
   };
@@ -72,8 +76,9 @@ class Freshness {
   Instant started_;
   Instant complete_at_;
   bool has_heard_of_all_ = false;
-  // Under load a machine may never have the positions of the latest news, so older news is kept
-  // until it has those.  The age may therefore be up to twice the machine's true lag.
+  // Under load, a machine may always be a little behind the latest announcement, `latest_`.  So an
+  // older one is kept in `awaited_` until the machine has its positions.  The age may therefore be
+  // up to twice the machine's true lag.
   News awaited_;
   News latest_;
 };

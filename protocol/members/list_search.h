@@ -21,10 +21,11 @@ class ListSearch {
       : channel_(channel),
         interval_(interval) {}
 
-  // Asks at the next address, unless the last question is less than `interval` ago.
+  // Asks at the next address, unless less than `interval` has passed since the last question.
   void ask(Instant now);
 
-  // Call for each reply, after its list was adopted.
+  // Closes the connection of a question.  Call it for each reply, after the reply's member list was
+  // adopted.
   void end(ConnectionId line);
 
   // Hashes all state that affects future behaviour, so that the model checker can compare states.

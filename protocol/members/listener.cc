@@ -21,7 +21,9 @@ constexpr std::uint64_t kBehindMax = 2;
 // One search for a machine to copy the log from asks at most this many machines, and then begins
 // again with the members.
 constexpr std::size_t kAskedMax = 256;
-// A new upstream gets the hash of an entry above this size, instead of sending the entry again.
+// After a change of upstream, the listener asks again for its last entry, to compare the two logs.
+// If that entry is larger than this, the listener sends its hash, so that the upstream need not
+// send an equal entry.
 constexpr std::size_t kRepeatedBytesMax = 1 << 10;
 
 std::string text_of(FeedRefusal refusal) {
@@ -244,7 +246,8 @@ void Listener::ask() {
   if (!reply_) return;
   is_answered_ = true;
   const Duration taken = w_.scheduler.now() - asked;
-  // The time of a long reply that was seen to move says nothing about the time to its first byte.
+  // `patience_` grows until the timeout is twice the time that this reply took.  A long transfer
+  // (`is_long`) does not count, because the timeout only has to cover the wait for the first bytes.
   for (patience_ = 1; !is_long && patience_ < kPatienceMax && least * patience_ < taken * 2;)
     patience_ *= 2;
   window_.on_reply(reply_->learned);

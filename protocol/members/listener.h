@@ -53,8 +53,9 @@ class Listener {
   void on_reply(ConnectionId line, FeedReply& reply);
   void on_line_end(ConnectionId line, std::string_view why);
 
-  // Call for a reply from another log with the same ids.  Stops the node once a quorum's number of
-  // machines, or all the machines that it may ask, have answered like that.
+  // Call for a reply from another log with the same ids.  Stops the node once such replies have
+  // come from as many machines as a quorum has members, or from all machines that this listener is
+  // allowed to ask.
   void on_another_log(ConnectionId line);
 
   // Restricts the listener to these upstream addresses, and stores them in the data directory so
@@ -83,8 +84,8 @@ class Listener {
   // Returns the chain of listeners between a member and this one, as the upstream last reported it.
   const std::vector<DirectoryId>& path() const { return path_; }
 
-  // Updates start at the member at the root of the tree, while that member is in contact with the
-  // coordinator.  Returns the time at which the latest update received here left that member.
+  // Returns when the coordinator made the latest announcement that has reached this listener, as
+  // estimated from the age that the upstream reports (freshness.h).
   Instant heard() const { return freshness_.heard_at(); }
 
   // Says in words why the machine that was asked last does not serve this listener.  Empty if there

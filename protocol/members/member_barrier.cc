@@ -13,7 +13,8 @@ namespace {
 // A machine without a vote asks a member how far it must read to be up to date.  It asks another
 // one after this many times `chosen_interval`, the period of an idle coordinator's announcements.
 constexpr std::int64_t kIntervalsSilent = 8;
-// Links may be slow, so each member gets at least 1 / kParts of the time that is left.
+// Links may be slow, so the wait for each member lasts at least 1 / kParts of the time that is left
+// until the deadline.
 constexpr std::int64_t kParts = 4;
 
 }  // namespace

@@ -35,7 +35,8 @@ class NonVoterChannel {
   // and, if that lacks any, from the configuration.
   std::vector<std::string> members() const;
 
-  // Also returns the addresses in the configuration, since all members of an old list may be gone.
+  // Like members(), but adds the addresses in the configuration, because all members of an old list
+  // may be gone.
   std::vector<std::string> members_and_contacts() const;
 
   ConnectionId call(const std::string& address);

@@ -1,6 +1,7 @@
 #pragma once
 
-// Asks the machine at an address who it is, as a guest at its port for members.
+// Asks the machine at an address for its id and status (a StandingRequest).  The query connects to
+// the members' port as a machine without a vote would.
 
 #include <map>
 #include <optional>
@@ -33,7 +34,8 @@ class StandingQuery {
     news_.notify_all();
   }
 
-  // A reply is taken in the step in which it comes, so only the open questions are state.
+  // Hashes the state for the model checker.  A reply is consumed in the step in which it arrives,
+  // so only the open questions need to be hashed.
   void add_state(StateHash& hash) const {
     for (const auto& [line, reply] : replies_)
       hash.add(line);

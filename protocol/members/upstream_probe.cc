@@ -36,7 +36,8 @@ void UpstreamProbe::run() {
     line_ = channel_.call(search_.addresses[index_]);
     const Instant deadline = w_.scheduler.now() + search_.timeout;
     FeedRequest question = request_();
-    // The present upstream sends the entries, so they would cross the listener's link twice.
+    // The probe asks for no entries, because the present upstream sends them already, and they
+    // would cross the listener's link twice.
     question.without_entries = true;
     channel_.say(line_, std::move(question));
     const StackNote note(w_.scheduler, "probe", [&](StateHash& hash) { hash.add(deadline); });

@@ -1,7 +1,8 @@
 #pragma once
 
-// UpstreamProbe looks for a free place closer to the members, while the listener keeps its present
-// upstream.  A machine that does not answer therefore delays no entry.
+// Listeners form trees below the members (listener.h).  UpstreamProbe looks for a machine higher up
+// in a tree that will accept this listener.  The listener keeps its present upstream meanwhile, so
+// a machine that does not answer delays no entry.
 
 #include <cstddef>
 #include <functional>
@@ -22,7 +23,8 @@ class UpstreamProbe {
     std::vector<std::string> addresses;
     // If true, the listeners of a machine that refuses are asked as well.
     bool descends = false;
-    // Only a place with a smaller depth is taken.  A place at a member has depth 1.
+    // A machine is taken only if the listener's depth below it would be less than this.  A listener
+    // directly below a member has depth 1.
     std::size_t depth = 0;
     // The timeout of each question.
     Duration timeout;
@@ -34,8 +36,8 @@ class UpstreamProbe {
     ConnectionId line;
   };
 
-  // A search begins at the earliest a few times `pause` after the last one, plus `pause` for each
-  // of its questions.  `request` returns the question.
+  // After a search, the next one is due in a few times `pause`, plus one `pause` for each machine
+  // that was asked.  `request` returns the request to send to each machine.
   UpstreamProbe(Proposer::Wiring wiring,
                 NonVoterChannel& channel,
                 Duration pause,
@@ -49,7 +51,8 @@ class UpstreamProbe {
   // Ends the search, gives up what it has found, and postpones the next one.
   void cancel();
 
-  // Returns the place that was found, once.  The caller takes over its connection.
+  // Returns the place that was found, if any, and forgets it.  The caller takes over its
+  // connection.
   std::optional<Place> take() { return std::exchange(found_, std::nullopt); }
 
   void on_reply(ConnectionId line, const FeedReply& reply);

@@ -36,9 +36,10 @@ struct Access {
   RoleTable roles{};
   // The client that each hold belongs to, by the name of the hold.
   std::map<std::string, std::string> owners{};
-  // The client that last changed "roles", "limits", "revocations", and each "hold NAME".
+  // The client that last changed each setting.  The keys are "roles", "limits", "revocations", and
+  // "hold NAME" for each hold.
   std::map<std::string, Author> authors{};
-  // The certificates with these keys get nothing.
+  // The revoked keys.  Requests from a client whose certificate has one of them are refused.
   KeyNames revoked{};
 
   bool operator==(const Access&) const = default;

@@ -48,8 +48,9 @@ struct Stamp {
   // The total size in bytes of this entry and of all stamped entries before it.  Only the
   // difference between two totals is meaningful.
   std::uint64_t total_bytes = 0;
-  // A time is *unsure* if no quorum of clocks agreed on it, so that the entry may be much younger.
-  // This is then the position at which the run of such entries began; else 0.
+  // A time is *unsure* if no quorum of clocks agreed on it, in which case the entry may be much
+  // younger than `time_ms` says.  For such an entry, this is the first position of the unbroken
+  // series of unsure entries that it belongs to.  Otherwise it is 0.
   Position unsure_from{};
 
   bool is_unsure() const { return unsure_from != Position{}; }
@@ -116,8 +117,8 @@ struct Value {
   static Value truncate(Position to);
   static Value members(MemberListPtr list);
 
-  // Returns this value with a hash in the place of a long payload.  Two values are equal, except by
-  // a collision of hashes, if their abridged forms are.
+  // Returns a copy in which a long payload is replaced by its size and hash.  Members can compare
+  // these copies instead of the values: barring a hash collision, equal copies mean equal values.
   Value abridged() const;
 
   // Compares everything that a client can see, so `checksum` and `begin_at` are ignored.  Payloads

@@ -19,17 +19,17 @@ namespace holdfast {
 
 class Founding {
  public:
-  // Knows no number, as in a log that began without a member list.
+  // Makes an empty founding, which is what a log that began without a member list has.
   Founding() = default;
 
   // Only the low 24 bits of `number` count.
   Founding(NodeId founder, std::uint32_t number, Quorum founders);
 
-  // Returns nullopt if `bytes` is no result of bytes().
+  // The inverse of bytes().  Returns nullopt if `bytes` is not a valid encoding.
   static std::optional<Founding> of_bytes(std::string_view bytes);
 
-  // Nothing, or the size of a quorum and then four bytes for each founder, in ascending order: its
-  // id and its number.
+  // Returns the encoding, which is empty if no number is known.  Otherwise it has the size of a
+  // quorum, and then four bytes for each founder, in ascending order of id: the id and the number.
   const std::string& bytes() const { return bytes_; }
 
   bool empty() const { return bytes_.empty(); }
@@ -40,14 +40,15 @@ class Founding {
   // True if both are complete, and belong to different logs.
   bool contradicts(const Founding& other) const;
 
-  // Takes `other` as a whole if that is complete, and otherwise the numbers that this lacks.
-  // Returns true if that changed anything.
+  // Does nothing if this founding is complete.  Otherwise copies `other` if that is complete, or
+  // else adds the numbers from `other` that are missing here.  Returns true if anything changed.
   bool learn(const Founding& other);
 
   bool operator==(const Founding&) const = default;
 
  private:
-  // Every frame carries these bytes.  For up to five founders they need no allocation.
+  // Every frame carries a founding, so it is kept in its encoded form.  For up to five founders the
+  // string needs no allocation.
   std::string bytes_;
 };
 

@@ -22,7 +22,7 @@ struct Interval {
 
 class IntervalSet {
  public:
-  // A log without gaps is one interval, and needs no search.
+  // The learned positions of a log usually form one interval, so that case skips the search.
   bool contains(Position p) const {
     if (intervals_.size() != 1) return run_end(p).has_value();
     return intervals_.begin()->first <= p && p <= intervals_.begin()->second;

@@ -23,9 +23,9 @@ struct KeyedPosition {
   bool operator==(const KeyedPosition&) const = default;
 };
 
-// Keeps the `spans_max` highest spans, in about 130 bytes each.  So it knows at least the keys of
-// that many positions, counted back from the highest one added, and far more if clients append in
-// streams.  Keys may be added in any order.
+// Keeps the `spans_max` spans with the highest positions, in about 130 bytes each.  So it knows at
+// least the keys of the last `spans_max` positions, and far more if clients append long series of
+// consecutive keys.  Keys may be added in any order.
 class KeyTable {
  public:
   // Requires: spans_max >= 1.
@@ -44,10 +44,12 @@ class KeyTable {
   // Returns the highest remembered position that has this key, if there is one.
   std::optional<Position> find(IdempotencyKey key) const;
 
-  // Returns the highest remembered key that has the client of `key`, and is not above it.
+  // Returns the highest remembered key of the same client whose sequence number is at most that of
+  // `key`, if there is one.
   std::optional<IdempotencyKey> highest_upto(IdempotencyKey key) const;
 
-  // No key that was added at this position or above is forgotten.
+  // Returns the position from which the table is complete: it has forgotten no key that was added
+  // at this position or above.
   Position complete_from() const { return complete_from_; }
 
   // Returns the remembered keys of the positions from `from` on, sorted by position.
@@ -68,8 +70,9 @@ class KeyTable {
   std::map<IdempotencyKey, Place> by_key_;
   std::map<Position, IdempotencyKey> by_position_;
 
-  // The span that add() has last extended, if no other span has the same client and a higher key.
-  // A copy of the table does not inherit it.
+  // A shortcut for add() and find(): the span that was extended last.  It is null if another span
+  // of the same client has higher keys.  It points into `by_key_`, so a copy of the table starts
+  // without it.
   struct Growing {
     Growing() = default;
 

@@ -15,7 +15,8 @@
 
 namespace holdfast {
 
-// The latest state of a voter's directory that another member has heard of.
+// A *mark*: the latest state of a voter's directory that another member has heard of.  It consists
+// of the voter's incarnation (`life`), its boot and its count.
 struct VoterMark {
   Incarnation life;
   BootNonce boot;
@@ -32,7 +33,7 @@ struct Lineage {
 
   struct Boot {
     BootNonce nonce;
-    // The count that the boot found in the directory.
+    // The directory's count of synced batches at the start of this boot.
     std::uint64_t opened_at = 0;
 
     bool operator==(const Boot&) const = default;
@@ -46,8 +47,9 @@ struct Lineage {
   // Requires: `boots` is not empty.
   VoterMark mark() const { return {life, boots.back().nonce, count}; }
 
-  // Returns true if the directory has every batch that `known` counts, or has recovered since.
-  // A mark that is older than all the boots cannot be checked, and passes.
+  // Returns true if this directory has every batch that the mark `known` counts, or if the member
+  // has recovered under a later incarnation since.  A mark that is older than all remembered boots
+  // cannot be checked, so the result is then true as well.
   bool descends_from(const VoterMark& known) const {
     const auto boot = std::ranges::find(boots, known.boot, &Boot::nonce);
     if (boot != boots.end() && boot + 1 == boots.end()) return true;

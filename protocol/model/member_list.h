@@ -81,7 +81,7 @@ struct Retention {
 inline constexpr std::uint32_t kFormat4 = 4;
 inline constexpr std::uint32_t kFormat5 = 5;
 inline constexpr std::uint32_t kNewestFormat = kFormat5;
-// What a record or message without a field for the format means.
+// The format that is assumed for a record or message that does not state one.
 inline constexpr std::uint32_t kUnstatedFormat = 2;
 
 struct MemberList {
@@ -103,11 +103,12 @@ struct MemberList {
   Retention retention{};
   // The number of versions that changed nothing but settings, such as `retention` or `format`.
   std::uint64_t retention_changes = 0;
-  // Never falls, and rises above kFormat4 only after every member has confirmed that it reads the
-  // new format.
+  // The log's format.  It never falls, and rises above kFormat4 only after every member has
+  // confirmed that it can read the new format.
   std::uint32_t format = kNewestFormat;
   Access access{};
-  // From format 5 on.  A restore sets them, and they never change.
+  // The positions that restores from a backup have left out.  A restore sets them, and they never
+  // change afterwards.  Only lists in format 5 or later have them.
   RestoreGaps gaps{};
 
   // Returns the version that operators see, which does not count changes of settings.

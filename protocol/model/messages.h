@@ -27,7 +27,7 @@ namespace holdfast {
 enum class Answer : std::uint8_t {
   kAccept = 1,
   kReject = 2,     // The replica has promised a higher ballot.
-  kIgnored = 3,    // The replica's Status is not VOTING.  This is neither a yes nor a no.
+  kIgnored = 3,    // Neither a yes nor a no, for example because the replica is not VOTING.
   kTruncated = 4,  // The position is truncated.  This counts neither for nor against the request.
 };
 
@@ -138,7 +138,8 @@ struct FetchRequest {
   // A reply with several actions has at most this size, counted by bytes_of().  With 0, the
   // answering machine's NodeOptions::fetch_bytes_max applies.
   std::uint64_t bytes_max = 0;
-  // From wire version 5 on: the reply has abridged() values, which are good only for a comparison.
+  // If true, the reply has Value::abridged() values, which serve only to compare logs and must not
+  // be stored.
   bool is_abridged = false;
 };
 
@@ -170,7 +171,9 @@ struct RecoverReply {
   Position end;
   // The ballot of the replica's highest implicit promise.
   Ballot promised;
-  // For a member that registers: the replica's marks of the other members.
+  // Set if the request registers an incarnation: what the replica remembers of the other members'
+  // directories (protocol/model/lineage.h).  The recovering member has lost its own marks, and
+  // adopts these.
   VoterMarks marks{};
 };
 
@@ -230,10 +233,11 @@ struct WatermarkNotice {
 };
 
 // A starting member asks for the highest watermark that the receiver remembers for it, in order to
-// detect that its own data directory is an outdated copy.  Any member also asks a voter whose boot
-// it has not checked yet.
+// detect that its own data directory is an outdated copy.  A running member also sends this to a
+// voter whose present boot it has not checked yet, because the reply has that voter's history.
 struct RecallRequest {
-  // The sender's mark of the receiver.
+  // The last state of the receiver's data directory that the sender has heard of
+  // (protocol/model/lineage.h).  From it the receiver can tell whether it runs on an older copy.
   std::optional<VoterMark> mark{};
   // The first position that RecallReply::votes should cover.
   Position from{};
@@ -244,11 +248,14 @@ struct RecallReply {
   // remembers none.
   std::optional<Watermark> watermark;
 
-  // `mark` is that of the requesting member, and `lineage` that of the answering one, if it votes.
+  // `mark` is the last state of the requesting member's directory that the answering member has
+  // heard of.  `lineage` is the history of the answering member's own directory, if that member
+  // votes.
   std::optional<VoterMark> mark{};
   std::optional<Lineage> lineage{};
-  // The answering member's votes under the requesting member's ballots that are not learned.  If
-  // they do not all fit, `next` is the position of the first one that is left out.
+  // The votes that the answering member has cast for the requesting member's proposals, at
+  // positions that it has not learned.  If they do not all fit, `next` is the position of the first
+  // one that is left out.
   std::vector<Action> votes{};
   std::optional<Position> next{};
 };
@@ -299,8 +306,8 @@ struct Envelope {
   // The sender's member list.  It is included only for a receiver that has an older list.
   MemberListPtr list{};
   Message body;
-  // Set by voters: the durable count of the directory, or 0 while this boot is not on the disk yet
-  // (protocol/model/lineage.h).
+  // Set only by voters: the number of synced batches that the sender's directory has counted, or 0
+  // while the present boot is not recorded on its disk yet (protocol/model/lineage.h).
   std::optional<std::uint64_t> count{};
   // The sender's Metadata::founding.
   Founding founding{};

@@ -62,12 +62,14 @@ struct Metadata {
   // in the high bits of a Ballot.
   std::uint64_t rounds_reserved = 0;
 
-  // The newest format that this member has confirmed to a coordinator, or to which it has migrated
-  // the directory.  It keeps an older release from opening the directory before the list does.
+  // The newest format that this member has told a coordinator it can read, or to which it has
+  // migrated the directory.  An older release refuses the directory from then on, even before a
+  // member list in that format is stored.
   std::uint32_t confirmed_format = kUnstatedFormat;
 
-  // See protocol/model/lineage.h.  A store that opens reports the count of its last batch
-  // (WriteBatch::count), and a running replica leaves that number here.
+  // These three fields serve to detect older copies of directories (protocol/model/lineage.h).
+  // `count` is the count of the last batch (WriteBatch::count) at the time when the store was
+  // opened.  A running replica does not update it in memory.
   std::uint64_t count = 0;
   std::vector<Lineage::Boot> boots{};
   VoterMarks marks{};
@@ -75,14 +77,16 @@ struct Metadata {
   // Empty if the log began without a member list.
   Founding founding{};
 
-  // The learned positions whose records damage has destroyed.  Those that are learned again or
-  // truncated no longer count (docs/internals/proofs.md, 15).
+  // The positions that were learned here, but whose records were then destroyed by damage.  A
+  // position in this set is no longer lost once it is learned again or truncated
+  // (docs/internals/proofs.md, 15).
   IntervalSet lost{};
 
   bool operator==(const Metadata&) const = default;
 
-  // An empty directory never promises.  So this promise marks one that was rebuilt without its
-  // state, and must not help to found a log.
+  // A directory that was rebuilt after damage, and has lost its state, gets the status EMPTY and
+  // this promise.  A really empty directory has no promise, so the two can be told apart.  That
+  // matters because a rebuilt directory must not help to found a new log.
   static constexpr Ballot kPromiseOfRebuilt{1};
 
   // The newest format that the directory may hold.  No older release opens it.

@@ -37,10 +37,10 @@ struct FeedRequest {
   std::string http_address{};
   // See FetchRequest::bytes_max.
   std::uint64_t bytes_max = 0;
-  // From wire version 5 on: the reply says how far the receiver has learned, but has no entries.
+  // If true, the reply only says how far the receiver has learned the log, and has no entries.
   bool without_entries = false;
-  // From wire version 5 on: 0, or the comparison_hash() of the entry that the listener has at
-  // `from`.  If the receiver has the same entry, its reply leaves that one out.
+  // The comparison_hash() of the entry that the listener already has at `from`, or 0.  If the
+  // receiver has the same entry, its reply leaves that entry out.
   std::uint64_t known_hash = 0;
 
   bool operator==(const FeedRequest&) const = default;
@@ -51,10 +51,10 @@ enum class FeedRefusal : std::uint8_t {
   kNone = 0,
   kCoordinates = 1,  // The machine is the coordinator, and has to serve clients.
   kFull = 2,         // The machine already has its maximum number of listeners.
-  kNotVoting = 3,    // The machine neither votes nor has an upstream, so it may not have the log.
+  kNotVoting = 3,    // The machine has no vote and no upstream, or its member list may be too old.
   kCircle = 4,       // The machine receives the log from this listener, directly or indirectly.
   kTooDeep = 5,      // The chain of listeners from a member to the machine is already too long.
-  kOutOfDate = 6,    // The machine has had no news of a coordinator for a long time.
+  kOutOfDate = 6,    // The machine has not been up to date for a long time.
   kSentAway = 7,     // An administrator has disconnected the listener from this machine.
 };
 
@@ -71,8 +71,9 @@ struct FeedReply {
   std::vector<std::string> others{};
 };
 
-// The coordinator asks a machine that is about to join for its identity and its progress.  A
-// member that may have an old list asks too, because the reply carries a newer one.
+// The coordinator asks a machine that is about to join for its identity and its progress.  A member
+// that suspects that its member list is outdated also sends this request, because the reply then
+// carries the newer list.
 struct StandingRequest {
   // The id under which the machine would join, or 0 if that is not decided yet.
   NodeId id;
@@ -92,7 +93,7 @@ struct StandingReply {
   std::string client_address;
   std::string http_address{};
   std::string grpc_address{};
-  // Set by voters.
+  // The history of the machine's data directory (protocol/model/lineage.h).  Set only by voters.
   std::optional<Lineage> lineage{};
 
   bool operator==(const StandingReply&) const = default;

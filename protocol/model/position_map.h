@@ -147,9 +147,10 @@ class PositionMap {
     Page* page = nullptr;
   };
 
-  // The last two pages that were looked up: values are added at one place and erased at another.
+  // A cache of the last two pages that were looked up.  It has two entries because values are
+  // usually added at one end of the map and erased at the other.
   std::array<Recent, 2> recent_{};
-  // The last page that became empty.
+  // The last page that became empty, kept for reuse to save an allocation.
   std::unique_ptr<Page> spare_;
   std::size_t size_ = 0;
 };

@@ -47,8 +47,9 @@ struct StoreError {
 template <typename T>
 using StoreResult = tl::expected<T, StoreError>;
 
-// Returns the position below which records may be deleted.  The record that says `begin` lies at
-// begin - 1 or above, except for a TRUNCATE of Mesos, which may name a position past itself.
+// Returns the position below which records can be deleted.  The record that set `begin` must
+// survive.  It lies at begin - 1 or above, unless it is a TRUNCATE written by Mesos, which can name
+// a position above its own.
 inline Position garbage_bound(const Begin& begin) {
   if (begin.position == Position{0}) return Position{0};
   return std::min(begin.position.previous(), begin.made_at.value_or(Position::max()));
@@ -77,15 +78,16 @@ inline Position garbage_bound(const Begin& begin) {
 // later entries may include the bytes of that append (protocol/server/stamp_search.h).
 struct FilledPositions {
   IntervalSet positions;
-  // A coordinator follows each member list with a NOP under the same ballot, which replaces
-  // nothing.
+  // The ballot of the last member list.  A coordinator follows each list with a NOP under the same
+  // ballot.  That NOP replaces no append, so NOPs with this ballot are not collected.
   Ballot of_last_list;
 
   void note(const Action& learned) {
     const Value& value = *learned.value;
     if (value.type != ValueType::kNop || value.tombstone) return;
     if (value.list) of_last_list = learned.performed;
-    // A restore and Mesos write ballots without a round.
+    // NOPs whose ballot has the round 0 are not collected either, because they come from a restore
+    // or from Mesos, and not from an election.
     if (learned.performed != of_last_list && learned.performed.value >> Ballot::kRoundShift != 0)
       positions.add(learned.position, learned.position);
   }
@@ -126,8 +128,8 @@ struct WriteBatch {
   // other batches, as when a member fetches old entries.  A store that keeps sorted files, such as
   // LevelDB, can put these records into files of their own, which then need no merging.
   bool apart = false;
-  // The count of the directory with this batch (protocol/model/lineage.h).  Requires: it never
-  // falls, and `metadata` has the same count.
+  // The directory's count of synced batches once this batch is written (protocol/model/lineage.h).
+  // Requires: it is not below that of an earlier batch, and `metadata` has the same count.
   std::uint64_t count = 0;
 
   bool empty() const { return !metadata && actions.empty(); }
@@ -136,7 +138,8 @@ struct WriteBatch {
 // The result of ReplicaStore::scrub().
 struct Scrubbed {
   bool is_in_round = false;
-  // Every record has been checked, or written, within this time.  Absent if the store has no scrub.
+  // The time within which every record was either checked or written.  Absent if the store does not
+  // check its records.
   std::optional<Duration> age{};
 };
 
@@ -170,16 +173,18 @@ class ReplicaStore {
   // truncated.
   virtual StoreResult<std::size_t> erase_below(Position bound, std::size_t records_max) = 0;
 
-  // Like erase_below(), but may go on with further batches of `records_max`, up to about
-  // `bytes_max`, and then gives their space back.  Returns true if no such records are left.
+  // Like erase_below(), but may delete several batches of `records_max` records, up to about
+  // `bytes_max` bytes, and then gives their disk space back.  Returns true if no records below
+  // `bound` are left.
   virtual StoreResult<bool> free_below(Position bound,
                                        std::size_t records_max,
                                        std::size_t /*bytes_max*/) {
     return erase_below(bound, records_max).map([&](std::size_t n) { return n < records_max; });
   }
 
-  // Checks about `bytes_max` more bytes of records, and fails if they are damaged.  Between two
-  // rounds it begins one over the positions up to `end`.  With 0 bytes, it only reports.
+  // Continues the *scrub*, which checks all records in rounds.  Checks about `bytes_max` more
+  // bytes, and fails if they are damaged.  If no round is in progress, begins one over the
+  // positions up to `end`.  If `bytes_max` is 0, checks nothing and only reports the progress.
   virtual StoreResult<Scrubbed> scrub(Position /*end*/, std::size_t /*bytes_max*/) {
     return Scrubbed{};
   }

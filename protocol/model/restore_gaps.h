@@ -1,12 +1,13 @@
 #pragma once
 
-// A restored log goes on far above all positions of the old cluster, and its restored entries keep
-// their positions.  The positions in between are a *gap*
+// When a log is restored from a backup, the restored entries keep their positions, but new entries
+// get positions far above all that the old cluster used.  The positions in between are a *gap*
 // (docs/internals/adr/0014-restored-clusters.md).
 //
 // Paxos and the store know no gaps.  They number the log densely, and such a number is called a
-// *slot* here.  Above the last gap, a position is its own slot.  The older positions have the slots
-// directly below.  Log and Follower translate, so their callers see only positions.
+// *slot* here.  Above the last gap, a position and its slot are equal.  The positions below a gap
+// are shifted up, so that their slots close the gap.  Log and Follower translate, so their callers
+// see only positions.
 
 #include <cstdint>
 #include <optional>
@@ -23,8 +24,8 @@ class RestoreGaps {
   // Every slot of a restored log is at least this high.
   static constexpr Position kSlotMin{std::uint64_t{1} << 48};
 
-  // numbers() returns the first and the last position of each gap.  of_numbers() returns nullopt if
-  // its argument is no such result.
+  // numbers() encodes the gaps as the first and the last position of each.  of_numbers() decodes
+  // that, and returns nullopt if the numbers are not a valid encoding.
   static std::optional<RestoreGaps> of_numbers(std::span<const std::uint64_t> numbers);
   std::vector<std::uint64_t> numbers() const;
 
@@ -42,7 +43,7 @@ class RestoreGaps {
 
   // A position in a gap gets the slot of the first position after that gap.
   Position slot_of(Position position) const;
-  // The slots below that of position 0 also give 0.
+  // The inverse of slot_of().  Returns 0 for a slot that is too low to have a position.
   Position position_of(Position slot) const;
 
   // Returns `position`, or the first position after the gap that contains it.
@@ -59,8 +60,9 @@ class RestoreGaps {
   // Returns the gap that contains `position`.
   std::optional<Interval> around(Position position) const;
 
-  // Like around(), for the first position that somebody still needs.  The first position of a gap
-  // is allowed there, because whoever goes on from it has seen only entries of the backup.
+  // Like around(), for a position `from` at which a reader wants to continue.  Returns nullopt for
+  // the first position of a gap: a reader that continues there has seen only entries of the backup,
+  // so it can safely skip the gap.
   std::optional<Interval> around_start(Position from) const;
 
   bool operator==(const RestoreGaps&) const = default;

@@ -1,8 +1,8 @@
 #pragma once
 
-// The bytes of a *run*: entries in ascending order of position, each of which says only what does
-// not follow from the one before.  Records, messages, pages and backups all use this encoding
-// (docs/internals/storage.md).
+// The encoding of a *run*: several entries in ascending order of position.  To save space, each
+// entry stores only the fields that cannot be derived from the entry before it.  Records, messages,
+// pages and backups all use this encoding (docs/internals/storage.md).
 
 #include <cstddef>
 #include <cstdint>
@@ -15,7 +15,7 @@
 namespace holdfast {
 
 struct RunEntry {
-  // The most bytes that an entry needs besides its own.
+  // The maximum size of an encoded entry without its payload.
   static constexpr std::size_t kOverheadMax = 80;
 
   Position position{};
@@ -29,7 +29,7 @@ struct RunEntry {
     return {position, *value.bytes, value.key, value.stamp, value.checksum};
   }
 
-  // Makes `value` this append, with `payload` as its bytes.
+  // Sets `value` to the append that this entry describes, with `payload` as its bytes.
   void fill(Value& value, Payload payload) const;
 
   Payload copy_bytes() const { return std::make_shared<const std::string>(bytes); }
@@ -37,7 +37,8 @@ struct RunEntry {
   bool operator==(const RunEntry&) const = default;
 };
 
-// Returns true if the record `next` can follow `before` in the run of a record or of a fetch.
+// Returns true if `next` can directly follow `before` in one run, in a stored record or in the
+// reply to a fetch.
 inline bool continues_run(const Action& before, const Action& next) {
   const auto is_append = [](const Action& a) {
     return a.value && a.value->type == ValueType::kAppend;
@@ -66,8 +67,8 @@ class RunReader {
  public:
   explicit RunReader(std::string_view bytes) : rest_(bytes) {}
 
-  // Returns the next entry, which is valid until the next call.  Returns null at the end, and at
-  // bytes that are no entry.  Checksums are not verified.
+  // Returns the next entry, which is valid until the next call.  Returns null at the end of the
+  // bytes, and if they are malformed.  Checksums are not verified.
   const RunEntry* next();
 
   // True if all bytes have been read as entries.

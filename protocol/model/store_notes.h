@@ -1,6 +1,7 @@
 #pragma once
 
-// The two kinds of record that a store keeps beside its newest entry (docs/internals/storage.md).
+// Notes and summaries: the two kinds of bookkeeping record that a store writes next to its newest
+// entry (docs/internals/storage.md).
 
 #include <cstdint>
 #include <optional>
@@ -10,7 +11,8 @@
 
 namespace holdfast {
 
-// How far the repeated check of all records has come.  Times are in Unix milliseconds.
+// The progress of the scrub, which checks all stored records in the background, round after round.
+// Times are in Unix milliseconds.
 struct ScrubPlace {
   // The positions that the present round has yet to check; absent between rounds.
   std::optional<Interval> rest{};
@@ -35,7 +37,7 @@ struct StoreNote {
 struct StoreSummary {
   Position learned_below{};
   Begin begin{};
-  // The position of the record that says `begin`.
+  // The position of the record (a TRUNCATE or a tombstone) that set `begin`.
   Position begin_from{};
   IntervalSet learned{};
   std::vector<KeyedPosition> keys{};

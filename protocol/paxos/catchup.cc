@@ -33,8 +33,9 @@ NodeId proposer_of(Ballot ballot) {
 // so there are none while nothing is appended.
 class Pace {
  public:
-  // Returns the pause after a round, if there is one.  A catch-up has to outrun the appends only if
-  // the replica `misses_new` ones as well.  Otherwise it has a fixed end.
+  // Returns the pause after a round, if there is one.  `misses_new` says that the replica does not
+  // receive new appends either.  Only then must the catch-up copy faster than the log grows,
+  // because otherwise it has a fixed end.
   std::optional<Duration> pause(Instant now,
                                 Position chosen,
                                 bool misses_new,
@@ -92,14 +93,16 @@ struct FetchProgress {
 
 struct FetchKind {
   bool is_long = false;
-  // One member is asked first for a large range, because all members would send the same bytes.
+  // If true, one member is asked alone first, because all members would send the same many bytes.
   bool is_much = false;
-  // That member gets at least this time.
+  // The minimum time to wait for the member that is asked alone.
   Duration timeout_min;
 };
 
-// Paced links lose nothing, so there any chosen range is treated as large.  A range that is not
-// known to be chosen is never long there, because a distant coordinator has a larger window.
+// Decides how to fetch `range`.  Paced links (protocol/link/pacer.h) lose no frames, so on them one
+// member is asked first for any range that is known to be chosen.  On such links, a range that is
+// not known to be chosen never counts as long, because a distant coordinator can have that many
+// writes in flight.
 FetchKind kind_of_fetch(const Proposer::Wiring& w, Interval range, std::size_t answer_bytes) {
   const bool is_paced = Links(w).all_are_paced();
   const bool is_chosen = range.first <= w.peers.chosen().upto;
@@ -198,7 +201,8 @@ bool CatchUp::learn_up_to(Position to, Means means, const RetryLimit& patience) 
                            answer_bytes_ >= lowered(Limit::kLongBytes, Pace::kLongBytes);
       // A pause after the last round would only delay the caller.
       if (is_long && image.first_missing(Position{}) > to) continue;
-      // A recovery ends at a fixed position, and a voter normally gets the new entries as writes.
+      // Only a voter whose own records end below `to` counts as missing the new appends too.  A
+      // recovery ends at a fixed position, and a voter normally gets new entries as writes.
       const bool misses_new = image.metadata().status == Status::kVoting && image.voting_end() < to;
       const auto pause =
           is_long ? pace.pause(
@@ -232,8 +236,9 @@ void CatchUp::await_other_rounds(Instant deadline) {
   }
 }
 
-// Returns up to which position a fetch brings no entry twice.  Writes arrive in order, so while
-// the coordinator has frames queued for a voter, they may hold any position above the voter's end.
+// Returns `to`, or a lower limit if a fetch up to `to` could bring entries that are already on
+// their way.  Writes arrive in order, so while the coordinator has frames queued for this voter,
+// those frames may hold any position above the voter's end.
 Position CatchUp::fetchable_upto(Position to) const {
   const LogImage& image = w_.replica.image();
   if (image.metadata().status != Status::kVoting) return to;
@@ -282,9 +287,10 @@ CatchUp::Fetched CatchUp::fetch_round(const std::vector<Interval>& gaps,
   return silence ? Fetched::kSilence : Fetched::kNothing;
 }
 
-// If a quorum has not learned a short range, ballots for it are cheaper than waiting.  Any other
-// fetch waits for all members, because the slowest may be the only one with entries.  But a wait
-// for a member that is down must leave time for the ballots.
+// Fetches one range.  A fetch normally waits for all members, because the slowest may be the only
+// one that has the entries.  With kFetchFill, a quorum of replies is enough in two cases: if the
+// range is short, because ballots for it are cheaper than waiting, and if waiting for a member that
+// is down would leave no time for the ballots.
 CatchUp::Fetched CatchUp::fetch_range(const FetchRequest& request, Means means, Instant deadline) {
   const Interval range{request.from, request.to};
   HOLDFAST_REQUIRE(range.first <= range.last, range.first, range.last);
@@ -346,7 +352,7 @@ CatchUp::Fetched CatchUp::fetch_range(const FetchRequest& request, Means means, 
         return got.enough;
       },
       true);
-  // Entries that came in another way say nothing about the time of an answer.
+  // If the entries arrived by other means, no answer was timed, so the timeout stays as it is.
   if (!got.progressed && !got.enough && has_all()) return Fetched::kLearned;
   // Empty replies come at once, so they must not shorten the timeout while others are outstanding.
   const bool silence = !got.progressed && !got.enough && got.answers < others;
@@ -433,7 +439,7 @@ void CatchUp::fill_lowest(Position position, const RetryLimit& patience) {
 void CatchUp::follow() {
   if (w_.options.mesos_compat.d8) return;
   const LogImage& image = w_.replica.image();
-  // Since when the missing entries have been on their way from the coordinator.
+  // The time since which the coordinator has been sending the missing entries, if it is.
   std::optional<Instant> arriving_since;
   while (true) {
     const ChosenUpto& chosen = w_.peers.chosen();
@@ -459,7 +465,8 @@ void CatchUp::follow() {
       arriving_since = arriving_since.value_or(w_.scheduler.now());
     } else if (const auto since = std::exchange(arriving_since, std::nullopt);
                since && w_.scheduler.now() - *since > w_.options.election_timeout) {
-      // A slow link may look idle between two large frames, and a fetch would bring one twice.
+      // A long transfer from the coordinator has just ended.  But a slow link can look idle between
+      // two large frames, so the replica waits before it fetches what may be in the next one.
       const NotedWait wait(w_.scheduler, "for the next frame");
       w_.scheduler.sleep_for(w_.options.election_timeout / 4);
       continue;

@@ -127,8 +127,8 @@ Failure Coordinator::campaign(Ballot ballot, Position& end) {
   return settle(ballot, end);
 }
 
-// A candidate that lacks chosen entries gets no more time, because another member may have them all
-// and be elected at once.
+// The deadline is not extended if this candidate lacks entries that are known to be chosen, because
+// another member may have them all and could be elected at once.
 void Coordinator::prolong_election() {
   if (!electing() || !promised_ || !Links(w_).any_moves()) return;
   if (w_.replica.image().first_missing(Position{}) <= w_.peers.chosen().upto) return;
@@ -228,11 +228,13 @@ WriteResult Coordinator::await(const Started& started) {
   return pending->result;
 }
 
-// The bytes are read from the log, so the answer is the same after a restart and at every
-// coordinator.  The entry is chosen, so the answer stays true if the term ends meanwhile.
+// Answers an append whose key an earlier entry already has, by comparing the bytes of the two.  The
+// earlier entry is read from the log, so the answer is the same after a restart and at every
+// coordinator.  That entry is chosen, so the answer stays true if the term ends meanwhile.
 WriteResult Coordinator::compare(const UsedKey& used) {
   if (used.in_flight) {
-    // The key is taken only once the first entry is chosen.
+    // The entry in flight has other bytes.  It may still fail, so the key counts as in use only
+    // once that entry is chosen.
     const WriteResult first = await(used.in_flight);
     return {Outcome::kFailed, first.ok() ? Failure::kKeyInUse : first.failure, first.position};
   }

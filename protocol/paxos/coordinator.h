@@ -168,8 +168,9 @@ class Coordinator {
   // Returns the size of the entries in the window.
   std::size_t window_bytes() const { return window_bytes_; }
 
-  // Postpones the deadline of the election in progress while the entries of its open positions
-  // move.  Node calls this at each alarm.
+  // Postpones the deadline of the election in progress while a long transfer is under way on a
+  // link, because the election may have to exchange large entries to decide the open positions.
+  // Node calls this at each alarm.
   void prolong_election();
 
   // Steps down, or makes the election in progress fail, with the given reason.
@@ -358,12 +359,14 @@ class Coordinator {
   Position acknowledged_;
   std::deque<Slot> window_;
   std::size_t window_bytes_ = 0;
-  // These two follow the links, at each check of drive().
+  // The limits of the window, and the delay before a write is first resent.  drive() updates both
+  // from the measurements of the links each time it wakes.
   Links::Window limit_;
   Duration resend_delay_;
-  // Only members with a paced link have an entry.
+  // Only members with a paced link (LinkView::is_paced) have an entry.
   std::map<NodeId, Repeats> repeats_;
-  // The last check at which the window was large.
+  // When drive() last found many bytes in the window.  probe() asks only about writes that had been
+  // sent by then.
   Instant last_large_;
   // The stamp (time and cumulative size) of the last entry in the window or, if the window has
   // none, in the log.
@@ -376,7 +379,8 @@ class Coordinator {
   Instant last_broadcast_;
   // The total time that drive() has slept, counted by adding poll_interval() for each sleep,
   // without reading the clock.  This way a clock jump or a paused process does not make writes time
-  // out.  A sleep does not count if the oldest write is then moving on a link.
+  // out.  A sleep is not counted while a long transfer is under way to a member whose vote the
+  // oldest write needs, so a slow link does not make writes time out either.
   Duration waited_;
   bool retiring_ = false;
   // True while a new member list is being prepared or written.  No other write may enter the window

@@ -16,7 +16,8 @@ bool is_large(std::size_t window_bytes) {
 
 }  // namespace
 
-// Returns true if bytes move to a member whose vote the oldest write needs.
+// Returns true if a long transfer is making progress to a member whose vote the oldest write in the
+// window still needs.
 bool Coordinator::is_front_moving() const {
   if (window_.empty()) return false;
   const Links links(w_);
@@ -77,18 +78,20 @@ bool Coordinator::may_resend(NodeId member, const Slot& slot, Instant now) {
   const LinkView link = Links(w_).to(member);
   if (!link.is_paced) return true;
   Repeats& repeats = repeats_[member];
-  // The link and the node read their clocks at different moments, so half the age counts as equal.
+  // The last copy may still be queued if the oldest frame on the link is at least as old.  The link
+  // and the node read their clocks at different moments, so half that age is taken as enough.
   const Duration age = now - std::max(slot.sent_at, repeats.last);
   if (link.queued_for > Duration() && link.queued_for * 2 >= age) {
     const Duration more = std::min(link.queued_for * 2, w_.options.write_deadline / 2);
     repeats.not_before = now + more;
   }
   if (now < repeats.not_before) return false;
-  // A member whose disk stalls answers no copy, so the pauses between large copies grow fourfold.
+  // The pauses between resends of a large window grow fourfold, because a member whose disk has
+  // stalled answers none of them, however many it gets.
   if (is_large(window_bytes_) && now - repeats.last < (repeats.last - slot.sent_at) * 3)
     return false;
   repeats.last = now;
-  // An answer to an earlier probe says nothing about this copy.
+  // An open probe() is abandoned, because its answer says nothing about the copy that is sent now.
   w_.requests.close(repeats.probe);
   return true;
 }
@@ -102,15 +105,17 @@ std::vector<std::size_t> Coordinator::unanswered_by(NodeId member, Instant sent_
   return lacking;
 }
 
-// Finds out whether `member` has dropped overdue writes of a large window, or only waits for its
-// disk.  An overloaded member also drops a request for its status.  Any other member answers that
-// request after all writes that it has taken, so the writes that are then unanswered were dropped.
+// Finds out whether `member` has dropped overdue writes of a large window, or is only waiting for
+// its disk, by asking for its status.  An overloaded member drops that request, as it drops writes.
+// Any other member answers it only after all the writes that it has taken.  So the writes that are
+// still unanswered when the reply arrives were dropped.
 void Coordinator::probe(NodeId member, Instant now) {
   if (window_.empty() || !window_.front().has_been_due() || window_.front().sent_at > last_large_)
     return;
   const LinkView link = Links(w_).to(member);
   if (!link.is_paced) return;
-  // The request is urgent, so it says nothing about the copies that it may overtake.
+  // The status request can overtake writes that are still queued on the link, so its reply says
+  // something only about the writes that were sent before those.
   const Instant sent_by = now + link.queued_for * -2;
   Repeats& repeats = repeats_[member];
   if (repeats.last > sent_by || unanswered_by(member, sent_by).empty()) return;

@@ -40,20 +40,21 @@ class CopyWindow {
   // short, because an append may have to wait for a whole round.
   bool on_round(Duration taken, bool has_paused = false);
 
-  // Call when a round has brought nothing.
+  // Resets the window.  Call when a round has brought nothing.
   void close();
 
   Duration last_round() const { return last_round_; }
 
-  // Returns the pause after the last round while clients append.  There is none unless the round
-  // has copied twice as many positions as were `appended` since the one before.
+  // Returns how long to pause after the last round, to leave time for clients' appends.  `appended`
+  // is the number of positions appended since the round before.  Unless the last round has copied
+  // at least twice as many, there is no pause, so that the catch-up still gains on the log.
   Duration pause(std::uint64_t appended) const;
 
   void add_state(StateHash& hash) const;
 
  private:
   const NodeOptions& options_;
-  // 0 until a round has been answered.
+  // The window: the bytes to request in one round.  0 until a round has been answered.
   std::size_t bytes_ = 0;
 
   // Counts the data that a round has received.

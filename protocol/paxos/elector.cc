@@ -87,7 +87,9 @@ void Elector::heard(const KnownCoordinator& belief) {
   silent_ = 0;
   disconnected_ = false;
   has_canvassed_ = false;
-  // Followers send each other nothing, so a member that has come back would stay absent for good.
+  // A member normally stops being absent when a message of its arrives, but followers send each
+  // other nothing.  So when a coordinator is heard, each member whose link is up stops being absent
+  // too.
   if (belief.node != NodeId{} && absent_.any()) {
     for (const NodeId id : configuration().members)
       absent_[id.value] = absent_[id.value] && Links(w_).to(id).is_down;
@@ -190,8 +192,9 @@ bool Elector::disk_stalls() const {
   return disk_silent_ == kStalledTimeouts * patience_;
 }
 
-// Returns true if a long transfer to or from `member` has moved in the last interval.  That counts
-// as a sign of life, because heartbeats can be held up on a link that has suddenly become slow.
+// Returns true if a long transfer to or from `member` has made progress in the last interval.  That
+// counts as a sign of life, because heartbeats can be held up on a link that has suddenly become
+// slow.
 bool Elector::has_moved(NodeId member) const {
   const LinkView link = Links(w_).to(member);
   const Duration interval = w_.options.heartbeat_interval;
@@ -230,8 +233,9 @@ void Elector::beat() {
         [] {});
   }
   // `beats_` counts the heartbeats since another member was last ready to take over.  A member
-  // whose disk lags for a moment reports "not ready", just like a member without space, so it gets
-  // as long to become ready again as at the start of a term.
+  // whose disk lags for a moment reports "not ready", just like a member without space.  So
+  // has_successor() gives up only after kBeatsToAnswer such heartbeats, as it does at the start of
+  // a term.
   beats_ = fittest_other() ? 0 : std::min(beats_ + 1, kBeatsToAnswer);
   known_coordinator_ = {w_.options.self, ballot};
   silent_ = 0;
@@ -482,8 +486,9 @@ Quorum::Verdict Elector::count(const std::vector<std::pair<NodeId, CanvassReply>
     awaited_in_vain[from.value] = false;
   }
   std::size_t refusals = replies.size() + 1 - supporters;
-  // Absent members count as refusing only beside a real refusal.  Until then a new canvass could do
-  // no better than this one, whose repeated requests reach a member that has come back.
+  // Members from which no answer is expected (`absent_`) count as refusing only once some member
+  // has really refused.  Until then, giving up gains nothing: this canvass repeats its requests, so
+  // it reaches a member that has come back just as well as a new canvass would.
   if (refusals > 0) {
     for (const NodeId id : configuration().members)
       refusals += id != w_.options.self && awaited_in_vain[id.value];

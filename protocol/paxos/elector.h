@@ -164,10 +164,11 @@ class Elector {
   KnownCoordinator known_coordinator_;
   // The number of intervals since the last sign of a live coordinator.
   std::uint64_t silent_ = 0;
-  // True if the connection to the coordinator has ended since that sign, and less than an election
-  // timeout ago.
+  // True if the connection to the coordinator has ended since the last sign of a live coordinator,
+  // and less than an election timeout ago.
   bool disconnected_ = false;
-  // True if the coordinator has asked for support since that sign, and so has stepped down.
+  // True if the known coordinator has itself asked for support since its last sign of life, which
+  // shows that it has stepped down.  Bytes on its link then no longer count as a sign of life.
   bool has_canvassed_ = false;
   // The candidate that this member supports in canvasses, and the number of intervals for which it
   // will support no other.  When that number is 0, it may support any candidate.

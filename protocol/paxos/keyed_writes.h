@@ -1,7 +1,8 @@
 #pragma once
 
-// The coordinator's writes in flight, by their idempotency keys.  The keys of a stream ascend, and
-// leave in the order in which they came, so they need no tree.
+// The coordinator's writes in flight, by their idempotency keys.  The keys of one client's stream
+// of appends arrive in ascending order and are removed in the same order, so a sorted queue holds
+// them cheaply.  Only keys that arrive out of order go into a std::map.
 
 #include <algorithm>
 #include <cstddef>

@@ -10,14 +10,16 @@
 namespace holdfast {
 namespace {
 
-// NodeOptions::window suits round trips up to this time, and grows in proportion beyond it.
+// The coordinator's window is NodeOptions::window for round trips up to this time.  For longer ones
+// it grows in proportion to the round trip.
 constexpr Duration kNearRoundTrip = Duration::milliseconds(5);
-// The coordinator keeps this many of a link's windows in flight, so that the link stays busy while
-// the disks write.
+// The coordinator's limit on bytes in flight is this many times the link's own window
+// (LinkView::window_bytes), so that the link stays busy while the disks write.
 constexpr std::size_t kLinkWindows = 4;
 
-// Returns the value that a quorum reaches: the `others`-th of `values` in the order `is_better`, or
-// the last one if too few members are connected.
+// `values` has one measurement for each connected member, and a quorum needs `others` of those
+// members.  Returns the worst value among the best `others`, or the worst of all if there are
+// fewer.
 template <typename T, typename Order>
 T of_quorum(std::vector<T> values, std::size_t others, Order is_better) {
   std::ranges::sort(values, is_better);
@@ -77,8 +79,8 @@ Links::Window Links::window() const {
   return window;
 }
 
-// A coordinator may leave a whole window of positions open, and each round of fills takes several
-// round trips.  So the rounds grow with the window.
+// A failed coordinator can leave a whole window of positions undecided, and each round of Paxos for
+// them takes several round trips.  So the number of positions per round grows with the window.
 std::size_t Links::fills() const {
   const std::size_t positions = window().positions;
   if (positions == w_.options.window) return w_.options.fills_in_flight;

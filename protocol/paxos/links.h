@@ -25,7 +25,8 @@ class Links {
     return w_.ports.lines == nullptr ? LinkView() : w_.ports.lines->line_view(line);
   }
 
-  // These three return true if a long transfer is under way, and has moved lately.
+  // These three return true if a long transfer (outgoing, incoming, or either) is under way and has
+  // made progress recently.  Comments elsewhere say that such a transfer *moves*.
   bool is_sending(const LinkView& link) const { return link.is_sending && link.sent_ago < stall(); }
 
   bool is_receiving(const LinkView& link) const {
@@ -37,13 +38,15 @@ class Links {
   // Returns true if is_moving() holds for the link to any member.
   bool any_moves() const;
 
-  // Returns true if at least one link is paced, and all other links are down.
+  // Returns true if at least one link is paced (LinkView::is_paced), and every link that is not
+  // paced is down.
   bool all_are_paced() const;
 
   // Returns how long a request waits for its replies before it is first repeated.
   Duration resend_delay() const;
 
-  // The limits on a coordinator's writes in flight.  One write may exceed `bytes`.
+  // The limits on a coordinator's writes in flight.  The last write to enter the window is allowed
+  // to take it above `bytes`.
   struct Window {
     std::size_t positions = 0;
     std::size_t bytes = 0;

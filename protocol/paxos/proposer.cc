@@ -107,7 +107,9 @@ Duration first_resend(const Message& message, const Proposer::Wiring& w) {
   return std::max(w.options.resend_min / 16 + for_links, Duration::microseconds(100));
 }
 
-// Watches the links during a request that carries an entry, or whose replies may.
+// Tracks whether a request or its replies are still being transferred, so that the proposer neither
+// resends the request nor gives up too early on a slow link.  This applies only where entries can
+// be involved: to writes, and to promises for one position, whose replies can carry a vote.
 class Transfers {
  public:
   Transfers(const Proposer::Wiring& w, const Message& request) : w_(w) {
@@ -115,8 +117,9 @@ class Transfers {
     is_on_ = promise == nullptr || promise->position.has_value();
   }
 
-  // Looks at the links to the members that have not answered.  Returns true if bytes move on one of
-  // them, or did at the last look: a member needs some time to answer what has just arrived.
+  // Checks the links to the members that have not answered.  Returns true if a long transfer is
+  // making progress on one of them.  It also returns true if that was so at the previous call,
+  // because a member needs some time to answer what has just arrived.
   template <typename Reply>
   bool look(const Gather<Reply>& gather) {
     const Links links(w_);
@@ -227,7 +230,8 @@ PromiseOutcome Proposer::promise(const PromiseRequest& request,
     if (phase != Phase::kAccepted || !suffice) return phase;
     std::vector<NodeId> accepted = accepted_by(replies);
     if (suffice(accepted)) return phase;
-    // A member that has answered is not asked again, so only the others are worth waiting for.
+    // A member that has answered is not asked again.  So waiting makes sense only if the condition
+    // would hold once all the silent members have accepted.
     for (const NodeId id : w_.members.now().members)
       if (!gather.answered(id)) accepted.push_back(id);
     return suffice(accepted) ? std::nullopt : std::optional(Phase::kTimedOut);
@@ -544,9 +548,10 @@ void Proposer::fetch(const FetchRequest& request,
   }
 }
 
-// Waits, while bytes arrive, for the frames that `member` has queued for this member, because the
-// reply may be among them.  A member with a slow disk may queue its reply only meanwhile, so the
-// wait has a second turn.  More turns would never end on a link that is always busy.
+// Waits for the frames that `member` has queued for this member, because the reply may be among
+// them, but only as long as bytes keep arriving.  A member with a slow disk may queue its reply
+// only during that wait, so the wait is repeated once.  Repeating it without a limit would never
+// end on a link that is always busy.
 void Proposer::await_queued(NodeId member, Event& answered, const std::function<bool()>& is_over) {
   const Links links(w_);
   for (int turn = 0; turn < 2 && !is_over(); ++turn) {

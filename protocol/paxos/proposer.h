@@ -154,9 +154,9 @@ class Proposer {
 
   // Sends `request` once, without resending, to each other member for which `wanted` returns true.
   // Calls `sink` with the first reply of each member.  Returns when `sink` returns true, when all
-  // have replied, or at the deadline, unless a reply may then be arriving.  With `is_for_gaps` it
-  // also returns once this replica has the whole range, from whatever source.  Call only from a
-  // fiber.
+  // have replied, or at the deadline.  It waits beyond the deadline while bytes that could be a
+  // reply are still arriving.  With `is_for_gaps` it also returns once this replica has the whole
+  // range, from whatever source.  Call only from a fiber.
   void fetch(const FetchRequest& request,
              Instant deadline,
              const std::function<bool(NodeId)>& wanted,

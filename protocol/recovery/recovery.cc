@@ -26,8 +26,9 @@ bool in_same_boot(const std::vector<Proposer::PeerStatus>& first, const Proposer
   return before != first.end() && before->boot == t.boot;
 }
 
-// Returns false if the member list shows that the log has had a coordinator.  The list with which a
-// log begins shows that only together with a complete founding.
+// Returns false if the member list shows that the log has had a coordinator, as any version above 1
+// does.  A new log begins with version 1, so that version counts as unused while the founding
+// (protocol/model/founding.h) is begun but not complete.
 bool is_unused(const Members& members) {
   const Founding& founding = members.founding();
   return members.version() == 0 ||
@@ -356,7 +357,8 @@ void Recovery::attend_first_start() {
   using Wait = RecoveryReport::Wait;
   if (first_start && starting && count(heard, Status::kEmpty) == 0) {
     w_.ports.tracer.reach(Point::kVotingFirst);
-    // The list is stored no later than the status, so a new log is never taken for an old one.
+    // The member list is stored no later than the status VOTING.  Otherwise a crash could leave a
+    // voter without a list, which would look like a log of an older release.
     draw_founding(w_);
     w_.replica.take_over(founding_list(w_.options.membership));
     w_.replica.become_voting();
@@ -495,7 +497,8 @@ bool Recovery::learn_up_to(Position end) {
     w_.peers.broadcast(RequestId{}, CloseRequest{end});
     const NotedWait wait(w_.scheduler, "to ask again");
     const Duration pause = std::min(w_.options.resend_max, w_.options.close_deadline / 4);
-    // The catch-up in the background fetches the closed positions, which ends the pause.
+    // The pause ends early once the coordinator has decided the missing positions and the
+    // background catch-up has fetched them.
     maybe(w_.replica.progress().await_until(w_.scheduler.now() + pause, [&] {
       return image.first_missing(Position{}) > end && !w_.replica.begin_pending();
     }));

@@ -95,7 +95,7 @@ class Recovery {
   void run();
 
   // Call when another member knows a higher incarnation for this member than the one in its data
-  // directory, and when the Witness has an objection.
+  // directory, and when the Witness has found that the directory is an older copy.
   void on_outnumbered() { outnumbered_.notify_all(); }
 
   // Call when a new member list has taken effect.

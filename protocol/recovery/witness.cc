@@ -136,8 +136,9 @@ bool Witness::admits(const Envelope& envelope, const Frame& frame) {
   if (is_checked(envelope)) return true;
   if (!frame) return false;
   w_.ports.tracer.reach(Point::kBootUnchecked);
-  // Holding a frame is safe, because a network may delay it too.  A lost write or vote would cost
-  // a timeout or a fetch, so no other kind of message replaces it.
+  // The frame is held until its sender is checked.  That is safe, because the network could delay
+  // it too.  The last frame of each kind is kept, so that another kind of message cannot displace a
+  // write or a vote, whose loss would cost a timeout or a fetch.
   std::vector<Held>& held = held_[envelope.sender];
   std::erase_if(held, [&](const Held& each) { return each.kind == envelope.body.index(); });
   held.push_back({frame, envelope.body.index()});
@@ -145,8 +146,9 @@ bool Witness::admits(const Envelope& envelope, const Frame& frame) {
   return false;
 }
 
-// A link that was stalled delivers thousands of frames at once, and one recall serves them all.
-// The pause is shorter than that before a repeated request, so each repeat prompts another recall.
+// Sends `member` a recall, to check its present boot, but at most once in a short pause: a link
+// that was stalled delivers thousands of frames at once, and one recall serves them all.  The pause
+// is shorter than `resend_min`, so each request that `member` resends prompts another recall.
 void Witness::ask_for_boot(NodeId member) {
   const Instant now = w_.scheduler.now();
   Instant& until = boot_asked_until_[member];

@@ -9,9 +9,10 @@
 // passed.  If a remembered watermark is higher than that of the directory, the member recovers as
 // if it had lost its disk (docs/internals/protocol.md, 9.2).
 //
-// Members also keep a *mark* of each voter (protocol/model/lineage.h).  Two voters take only
-// recalls from each other until each has checked the other's boot against its mark, however long
-// after the start they meet.
+// Members also keep a *mark* of each voter: the last state of its directory that they have heard of
+// (protocol/model/lineage.h).  Whenever two voters first meet after a restart, each checks that the
+// other's present process continues from that mark.  Until then they handle only each other's
+// *recalls*, which are RecallRequests and their replies.
 
 #include <cstddef>
 #include <map>
@@ -46,9 +47,10 @@ class Witness {
   // true if the message was meant for this class and needs no further handling.
   bool hear(const Envelope& envelope);
 
-  // Returns true if a message that is not meant for this class may be handled.  Otherwise this asks
-  // for the sender's boot, and keeps the sender's last `frame` of each kind of message for
-  // take_held().  Pass null for a frame that has waited before.
+  // For a message that hear() did not consume: returns true if the node is allowed to handle it.
+  // If the sender's present process is not checked yet, this sends it a recall instead, and keeps
+  // its last `frame` of each kind of message for take_held().  Pass null for a frame that was held
+  // before.
   bool admits(const Envelope& envelope, const Frame& frame);
 
   struct Held {
@@ -56,17 +58,19 @@ class Witness {
     std::size_t kind = 0;  // the index of its type in Message
   };
 
-  // Returns the frames that waited for the check which `envelope` has just completed, in the order
-  // of their arrival.
+  // If `envelope` has completed the check of its sender, returns the sender's frames that were held
+  // until then, in the order of their arrival.
   std::vector<Held> take_held(const Envelope& envelope);
 
   bool holds_frames() const { return !held_.empty(); }
 
-  // Replaces the mark of `member`, and stages it.  Returns false, and changes nothing, if `lineage`
-  // does not descend from the present mark.
+  // Makes `lineage` the mark of `member`, and queues the mark to be written to disk.  Returns
+  // false, and changes nothing, if `lineage` does not descend from the present mark, which means
+  // that it belongs to an older copy of the directory.
   bool mark(NodeId member, const Lineage& lineage);
 
-  // For a recovering member: takes those of another member's marks that are later than its own.
+  // For a recovering member: copies each of another member's `marks` that is later than the mark
+  // that this member has.
   void adopt(const VoterMarks& marks);
 
   // Returns true if another member has shown that the directory is an older copy.  The member must
@@ -110,18 +114,20 @@ class Witness {
   Proposer::Wiring w_;
   Watermarks remembered_;
   VoterMarks marks_;
-  // The members that have marked this boot, and returned all their votes under its ballots.
+  // The members that have accepted (marked) this process, and have sent it all the votes that they
+  // cast for this member's proposals.
   std::set<NodeId> marked_by_;
-  // The last such request to each member that has not returned all its votes yet.
+  // The latest request for further votes to each member that has not returned all its votes yet.
   std::map<NodeId, Continuation> continuations_;
-  // Until when the frames of each member prompt no further recall.
+  // For each member, the time before which its frames do not prompt another recall.
   std::map<NodeId, Instant> boot_asked_until_;
   // The votes that were returned while ask() waits for other members.
   std::map<std::pair<Position, Ballot>, Value> returned_;
   std::map<NodeId, std::vector<Held>> held_;
   // The members whose replies ask() is still waiting for.
   std::set<NodeId> awaited_;
-  // A member that knows more than this directory shows, and what it knows.
+  // Set if this directory has turned out to be an older copy: the member that showed it, and the
+  // watermark that it remembers.
   std::optional<std::pair<NodeId, Watermark>> objection_;
   Event answered_;
   Watermark announced_;

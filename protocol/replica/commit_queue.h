@@ -53,13 +53,15 @@ class CommitQueue {
               Failed failed,
               std::size_t apart_bytes = 0);
 
-  // Sets the count of the directory as it was found (protocol/model/lineage.h).  A directory counts
-  // from the first batch whose metadata has a boot.  Only changes by stage() raise the count.
+  // Sets the directory's count of synced batches (protocol/model/lineage.h) to the value found on
+  // the disk.  Counting starts with the first batch whose metadata lists a boot.  A batch raises
+  // the count only if it has a change from stage().
   void restore_count(std::uint64_t count) { count_ = count; }
 
   void stage(const Metadata& metadata);
 
-  // Like stage(), for a change in what this member remembers of the others.
+  // Like stage(), but does not raise the directory's count.  For changes in what this member
+  // remembers of the other members.
   void stage_uncounted(const Metadata& metadata);
   // Stages `record`, and replaces any staged record for the same position.
   void stage(const Action& record);
@@ -154,7 +156,8 @@ class CommitQueue {
   Event became_durable_;
 
   std::optional<Metadata> metadata_;
-  // The staged records, in the order of staging, and the positions of the first `indexed_`.
+  // The staged records, in the order of staging.  `staged_` holds the positions of the first
+  // `indexed_` of them, and is brought up to date only when stage_apart() needs it.
   std::vector<Action> records_;
   IntervalSet staged_;
   std::size_t indexed_ = 0;

@@ -95,7 +95,8 @@ class LogImage {
   // is not learned yet.
   void learn(const Action& action);
 
-  // Stores and returns a vote with the ballots of `like`.  Requires: `p` is above `end`.
+  // Stores and returns a vote for `value` at `p`, with the same ballots as the record `like`.
+  // Requires: `p` is above `end`.
   const Action& put_vote(Position p, const Action& like, const Value& value);
 
   // If the vote at `p` is for an append, makes it learned and returns it.  Otherwise returns null.

@@ -41,7 +41,7 @@ class Members {
   // Returns true if a message with this digest of founders may belong to this log.
   bool may_be_of(std::uint64_t digest) const { return founders_ == 0 || digest == founders_; }
 
-  // Tells this log from another one with the same founders.
+  // Returns the random numbers that distinguish this log from another one with the same founders.
   const Founding& founding() const { return founding_; }
 
   // See Founding::learn().
@@ -51,10 +51,12 @@ class Members {
   // change.
   std::uint64_t version() const { return list_ ? list_->version : 0; }
 
-  // Returns false while this machine has no list, or one that a coordinator has yet to migrate.
+  // Returns false while this machine has no member list, or has one in a format below 4, which a
+  // coordinator has yet to migrate.
   bool has_current_list() const { return list_ && list_->format >= kFormat4; }
 
-  // The result is valid until the next list is taken over.
+  // Returns the positions that restores have left out.  The reference is valid until the next call
+  // of take_over().
   const RestoreGaps& gaps() const { return list_ ? list_->gaps : no_gaps_; }
 
   // Returns the current member list, or null while the version is 0.

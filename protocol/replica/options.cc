@@ -203,8 +203,8 @@ constexpr Setting kSettings[] = {
           &NodeOptions::scrub_bytes,
           {.max = 1 << 30},
           "what that check reads in a second"),
-    // A configuration file has no keys for these two.  It turns them off by setting `window` and
-    // `resend_min`.
+    // `window_max` and `resend_round_trips` have no keys in a configuration file.  A file turns
+    // them off by setting `window` and `resend_min`, respectively.
     number("window_max",
            &NodeOptions::window_max,
            {.min = 0, .max = kWindowMax, .configured = kWindowMax, .only_in = Place::kSimulator},

@@ -146,7 +146,8 @@ struct NodeOptions {
   std::uint64_t rounds_per_reservation = 16;
 
   // The maximum number of requests for which a replica reads from its disk at the same time.
-  // Further fetches wait, up to 64 in all.  Other requests are dropped, and are sent again.
+  // Beyond that, fetches wait in a queue as long as fewer than 64 requests are being served or
+  // waiting.  Other requests are dropped, and their senders resend them.
   std::size_t reads_in_flight_max = 64;
 
   Elections elections = Elections::kByApplication;
@@ -173,8 +174,9 @@ struct NodeOptions {
   // Node::reset_upstreams() has stored others.  If there are none, it may use any machine.
   std::vector<std::string> upstreams{};
 
-  // For tests only.  Without the counts and marks of directories (protocol/model/lineage.h), a
-  // restart adds far fewer states to a search, but an older copy may go unnoticed.
+  // For tests only.  If false, members do not track the history of each other's directories
+  // (protocol/model/lineage.h).  A restart then gives the model checker far fewer new states to
+  // explore, but an older copy of a directory may go unnoticed.
   bool keeps_marks = true;
 
   // A long catch-up keeps up to this many bytes in flight, and takes `catch_up_share` per cent of
@@ -189,15 +191,15 @@ struct NodeOptions {
   std::size_t free_bytes = 0;
   Duration free_interval = Duration::seconds(10);
 
-  // The *scrub* checks all stored records, `scrub_bytes` a second.  A round begins
-  // `scrub_interval` after the one before began; with 0 there is none.
+  // The *scrub* checks all stored records in the background, at `scrub_bytes` a second.  A round
+  // begins `scrub_interval` after the start of the previous one.  An interval of 0 turns it off.
   Duration scrub_interval{};
   std::size_t scrub_bytes = 8 << 20;
 
-  // These two make `window` and `resend_min` follow the links (protocol/paxos/links.h).  The window
-  // grows with the round trip up to `window_max` positions, and is limited in bytes by the
-  // bandwidth; a value that is not above `window` turns that off.  A request is first repeated
-  // after `resend_min` and `resend_round_trips` round trips.
+  // These two adapt `window` and `resend_min` to the measured links (protocol/paxos/links.h).  The
+  // window grows with the round trip up to `window_max` positions, and the bandwidth limits it in
+  // bytes.  If `window_max` is not above `window`, the window stays fixed.  A request is first
+  // resent after `resend_min` plus `resend_round_trips` round trips.
   std::size_t window_max = 0;
   std::size_t resend_round_trips = 0;
 

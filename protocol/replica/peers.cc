@@ -133,7 +133,9 @@ void Peers::answer(const Asker& asker, Message message) {
 bool Peers::is_queued(const Asker& asker, std::size_t bytes) {
   const LinkView link = ports_.network.view_of(asker.node);
   const Instant now = ports_.clock.now();
-  // The link and the node read their clocks at different moments, so half the age counts as equal.
+  // A reply has left the link once it is older than the oldest frame that is still queued.  The
+  // link and the node read their clocks at different moments, so it must be twice as old to be
+  // sure.
   std::erase_if(large_replies_, [&](const auto& reply) {
     return std::get<NodeId>(reply.first) == asker.node &&
            (!link.is_paced || now - reply.second > link.queued_for * 2);

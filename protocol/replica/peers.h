@@ -93,8 +93,8 @@ class Peers {
   // Like broadcast(), but gives the request back, so that its values need no copy.
   WriteRequest broadcast_write(RequestId request, WriteRequest write);
 
-  // Drops a large reply while the link still holds the same reply to an earlier copy of the
-  // request.
+  // Sends a reply.  A large reply is dropped if the request was a resend and the first reply to it
+  // may still be queued on the link.
   void answer(const Asker& asker, Message message);
 
   // Call when the sender of `envelope` has a different version of the member list.  If the sender's

@@ -2,10 +2,11 @@
 
 // Deletes truncated records from a replica's store in the background.
 //
-// Giving space back rewrites some live entries too, so truncations are collected for a while.  The
-// *growth* is what the replica has written since the oldest of them.  It starts the deletion, and
-// makes appends wait if the deletion is slower than they are.  The size of a truncation plays no
-// part: deleting half of a long log holds up no append.
+// Giving disk space back also rewrites some live entries, so the eraser lets truncations accumulate
+// for a while and deletes their records together.  The *growth* is the number of bytes that the
+// replica has written since the oldest of these truncations.  When it reaches
+// NodeOptions::free_bytes the deletion starts, and above twice that, appends wait for the deletion.
+// The size of a truncation plays no part, so deleting half of a long log holds up no append.
 
 #include <cstddef>
 #include <functional>
@@ -48,10 +49,11 @@ class RecordEraser {
 
   void on_written(const WriteBatch& batch);
 
-  // While the disk is short of space, truncations are not collected.
+  // While the disk is short of space, truncated records are deleted without delay.
   void set_short_of_space(bool is_short);
 
-  // True while the replica should write no more entries.
+  // Returns true while the deletion lags so far behind that the replica should write no more
+  // entries.
   bool is_behind() const { return growth_ > 2 * wiring_.options.free_bytes; }
 
   // Blocks the calling fiber while is_behind().  Returns false if `deadline` passes first.
@@ -76,9 +78,11 @@ class RecordEraser {
   bool is_short_of_space_ = false;
   // Stays 0 if NodeOptions::free_bytes is 0.
   std::size_t growth_ = 0;
-  // The positions of the votes that have been counted.
+  // The positions of the votes that `growth_` includes, so that they are not counted again when
+  // they are learned.
   IntervalSet votes_;
-  // Until then, truncations are collected.
+  // The next deletion waits until this time, unless the growth or a lack of space starts it
+  // earlier.
   std::optional<Instant> due_;
   // Wakes the fiber when more records are truncated, and when a disk job ends.
   Event wake_;

@@ -181,8 +181,9 @@ void Replica::record_restored() {
   if (gaps > unlearned.size()) tracer.reach(Point::kRestoredHoles);
 }
 
+// Clears the set of positions that were lost to damage, once all are fetched again or truncated.
 // The metadata goes into one batch with the fetched entries that are not durable yet.  So no crash
-// leaves a position that is neither learned nor lost.
+// leaves a position that is neither learned nor recorded as lost.
 void Replica::end_repair() {
   image_.metadata().lost = {};
   commits_.stage(image_.metadata());

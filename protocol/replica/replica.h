@@ -119,8 +119,9 @@ class Replica {
   // name the founders.
   void hear_founders(std::uint64_t digest) { membership_.hear_founders(digest); }
 
-  // Call before anything else of the same frame is taken, so that a disk never has entries of a log
-  // without its founding.
+  // Stores the founders' random numbers that a frame carries (protocol/model/founding.h).  Call
+  // this before handling anything else in that frame, so that a disk never has entries of a log
+  // without the numbers that identify the log.
   void hear_founding(const Founding& founding) { membership_.hear_founding(founding); }
 
   // Puts `list` into effect at once, if it is newer than the present list.  No reply that counts
@@ -142,7 +143,8 @@ class Replica {
     return {image_.metadata().incarnation, count_, image_.metadata().boots};
   }
 
-  // Returns lineage() if other members may be told of it, which is while count() is above 0.
+  // Returns lineage() once this process's boot is durable, which count() shows by being above 0.
+  // Until then it returns nullopt, because other members must not hear of that boot yet.
   std::optional<Lineage> durable_lineage() const;
 
   // Blocks the calling fiber until all changes staged so far are durable.
@@ -182,7 +184,8 @@ class Replica {
   // members (protocol/recovery/comparison.h).
   void give_up(Position parted);
 
-  // Stops the node, because its directory is not of the log that the members have.
+  // Stops the node, because its data directory belongs to another log than the one that the other
+  // members have.
   void give_up_for_another_log();
 
   // True if more than NodeOptions::unwritten_bytes_max bytes are waiting to be written, or if the
@@ -221,7 +224,8 @@ class Replica {
 
   LearnedRange read_learned(Position from, Position to, std::size_t bytes_max);
 
-  // Like read_learned(), for another machine's request.  Returns no truncated position.
+  // Like read_learned(), but builds the reply to another machine's fetch.  The reply contains no
+  // truncated position.
   FetchReply read_for(const FetchRequest& request);
 
   // Blocks the calling fiber while too many bytes are waiting to be written, so that a catch-up
@@ -316,7 +320,8 @@ class Replica {
   Event progress_;
   std::optional<Position> begin_pending_;
   std::size_t reads_in_flight_ = 0;
-  // Has entries only while `reads_in_flight_max` reads are in flight.
+  // The fetches that wait for their turn to read from the disk.  Empty unless `reads_in_flight_max`
+  // reads are in flight.
   std::vector<std::pair<Asker, FetchRequest>> waiting_fetches_;
   // The batch that contains the latest reservation of ballot rounds.
   CommitQueue::Sequence rounds_staged_in_ = 0;
@@ -325,7 +330,8 @@ class Replica {
   RecordEraser eraser_;
   Scrubber scrubber_;
   DurableWatermark watermark_;
-  // The durable count of the directory, or 0 until the disk has this boot.
+  // The directory's durable count of synced batches (protocol/model/lineage.h), or 0 until the
+  // present boot is recorded on the disk.
   std::uint64_t count_ = 0;
 };
 

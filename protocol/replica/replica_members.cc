@@ -45,14 +45,16 @@ bool ReplicaMembers::take_over(const MemberListPtr& list) {
   ports_.tracer.reach(Point::kListLearned);
   Metadata& metadata = image_.metadata();
   metadata.list = list;
-  // The new list may have a lower format than the one that it replaces.
+  // The new list may have a lower format than the one that it replaces.  The directory must still
+  // say format 4, so that no older release opens it.
   if (metadata.stored_format() < kFormat4) metadata.confirmed_format = kFormat4;
   bool is_news = false;
   for (const Incarnations::Entry& entry : list->known.list())
     is_news |= metadata.known.raise(entry);
   const MemberList before = members_.describe();
   members_.take_over(list);
-  // A later list may give the id of a removed member to another machine.
+  // What this member remembers of a removed member's directory (its mark) is dropped, because a
+  // later list may give that id to another machine.
   std::erase_if(metadata.marks, [&](const auto& mark) { return !members_.contains(mark.first); });
   record_list();
   apply_to_directory(*list, before);

@@ -35,7 +35,8 @@ class ReplicaMembers {
   bool has_membership() const;
   void hear_founders(std::uint64_t digest);
 
-  // Stores the numbers of founders that this directory lacks (protocol/model/founding.h).
+  // Stores those of the founders' random numbers in `founding` that this directory does not have
+  // yet (protocol/model/founding.h).
   void hear_founding(const Founding& founding);
 
   // Puts a chosen list into effect, and queues it to be written to disk.  Returns false, and does

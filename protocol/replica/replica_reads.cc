@@ -9,8 +9,8 @@
 namespace holdfast {
 namespace {
 
-// The most fetches that one round of a catch-up can have.  A replica holds this many, because a
-// round waits for its whole timeout if one of its fetches is dropped.
+// The most fetches that one round of a catch-up can have.  A replica queues up to this many instead
+// of dropping them, because a round waits for its whole timeout if one of its fetches is dropped.
 constexpr std::size_t kFetchesOfARound = 64;
 
 }  // namespace

@@ -1,7 +1,8 @@
 #pragma once
 
-// Has the store check all its records in the background, slowly and again and again, so that
-// damage stops the member before another one needs those records.
+// Runs the *scrub*: the store checks all its records in the background, slowly and round after
+// round.  So damage is found, and stops this member, before another member depends on those
+// records.
 
 #include <cstddef>
 #include <functional>
@@ -36,7 +37,8 @@ class Scrubber {
   // Starts the fiber, unless NodeOptions::scrub_interval is 0.
   void start();
 
-  // Every record has been checked, or written, within this time.  Absent without a scrub.
+  // Returns the time within which every record was either checked or written, or nullopt if there
+  // is no scrub.
   std::optional<Duration> age() const;
 
  private:
