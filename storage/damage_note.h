@@ -1,7 +1,8 @@
 #pragma once
 
 // The file `damage` in a store's directory says that the member has found damage there.  A start
-// reads only the end of the log, and would otherwise go on as if nothing had happened.
+// reads only the end of the log, so without this file it would miss the damage and go on as if
+// nothing had happened.
 
 #include <optional>
 #include <string>

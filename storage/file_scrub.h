@@ -1,7 +1,8 @@
 #pragma once
 
-// The part of a scrub that a walk over the records leaves out, because LevelDB has it in memory:
-// CURRENT, the MANIFEST, the write-ahead logs, and the indexes and footers of the tables.
+// A scrub is the background check of a store for damage.  This part of it checks what a walk over
+// the records does not read from the disk, because LevelDB has it in memory: CURRENT, the MANIFEST,
+// the write-ahead logs, and the indexes and footers of the tables.
 
 #include <cstddef>
 #include <deque>

@@ -15,7 +15,8 @@ leveldb::Status replaced(const std::string& name) {
   return leveldb::Status::Corruption(name, "was emptied or replaced while the member ran");
 }
 
-// Turns the result of reading the file `name` into a finding, or into none.
+// Returns a corruption if `read`, the result of reading the file `name`, shows damage such as a
+// missing file.  Other failures of the read are ignored.
 leveldb::Status finding_of(const leveldb::Status& read, const std::string& name) {
   if (read.IsNotFound())
     return leveldb::Status::Corruption(name, "was deleted or moved while the member ran");
@@ -28,14 +29,17 @@ leveldb::Status FileWatch::look(Look how) {
   for (const auto& [name, written] : env_.growing_files()) {
     leveldb::Status status = check_growing(name, written, how);
     if (status.ok() && name.ends_with(".log")) status = check_synced(name, written.bytes);
-    // LevelDB may have retired the file during the look.
+    // A failure counts only if the file is still in use, because LevelDB may have retired it during
+    // the check.
     if (!status.ok() && env_.growing_files().contains(name)) return status;
   }
   const leveldb::Status status = check_current();
   return status.ok() ? check_tables(how) : status;
 }
 
-// The size says too little: the next write into an emptied file gives it its old size again.
+// Checks a file that LevelDB is appending to, by comparing its first and last bytes with what was
+// written.  Its size would prove nothing: if somebody empties the file, LevelDB's next write at the
+// old offset restores the size.
 leveldb::Status FileWatch::check_growing(const std::string& name,
                                          const Written& written,
                                          Look how) {
@@ -62,7 +66,8 @@ leveldb::Status FileWatch::check_synced(const std::string& log, std::uint64_t by
   std::uint64_t size = 0;
   if (const leveldb::Status status = env_.GetFileSize(name, &size); !status.ok())
     return finding_of(status, name);
-  // A wrong checksum is no finding, because a read can meet a write of the file.
+  // A wrong checksum in SYNCED does not count as damage, because this read may overlap with a write
+  // of the file.
   const Synced::Log newest = read_synced(env_, directory_).logs.front();
   const std::uint64_t number = parse_file_name(log.substr(log.rfind('/') + 1))->number;
   const bool is_behind = newest.number != 0 && bytes > 0 &&

@@ -111,7 +111,8 @@ class Inspector {
       read = scan_manifest(files_, full(manifest), scan, in_use_);
       if (read.ok()) check_log(manifest, scan, Tail::kMayBeUnfinished);
     }
-    // Only the MANIFEST says which logs are retired, and those would look like damage.
+    // If the MANIFEST cannot be read, the logs are not checked.  Only the MANIFEST says which of
+    // them are retired, and a retired log would look damaged.
     if (read.IsIOError()) return find(Severity::kUnreadable, read.ToString());
     // Only the newest write-ahead log that is not empty may end in an unfinished write.  So each
     // log is judged only when it is known whether another such log follows it.
@@ -175,8 +176,9 @@ class Inspector {
     }
   }
 
-  // SYNCED and the stamps of sectors prove that a bad end of a log is damage, which keeps the
-  // database from opening.  Without them, the remaining records can be shown.
+  // The file SYNCED and the tags on a log's sectors (files/log_sectors.h) can prove that a bad end
+  // of the log is damage, and the database then refuses to open.  This hides both in the overlay,
+  // so that the remaining records can be shown.
   void hide_proofs_of_damage(OverlayEnv& overlay) const {
     maybe(overlay.RemoveFile(full(kSyncedName)).ok());
     for (const std::string& name : names_)

@@ -49,7 +49,7 @@ struct Inspection {
   std::size_t unlearned = 0;
   // The number of positions that have an intact record.
   std::size_t record_count = 0;
-  // How many of them are stored in runs.
+  // How many of these positions are stored in runs, the records that hold several entries.
   std::size_t in_runs = 0;
 
   Severity worst() const;

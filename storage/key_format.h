@@ -17,8 +17,8 @@ namespace holdfast::storage {
 
 inline constexpr std::string_view kMetadataKey = "0000000000";
 
-// The key of a position with one of these letters behind it holds a summary or a note
-// (protocol/model/store_notes.h).
+// The store's bookkeeping records, summaries and notes (protocol/model/store_notes.h), are stored
+// under the key of a position followed by one of these letters.
 inline constexpr char kSummarySuffix = 's';
 inline constexpr char kNoteSuffix = 't';
 

@@ -17,10 +17,12 @@ namespace {
 
 constexpr std::string_view kStateMagic = "holdfast state 1\n";
 constexpr std::size_t kStateChecksumBytes = 8;
-// The file holds the entries in flight, which a member has had in memory.
+// The size limit for the file STATE.  The file includes the entries that were in flight, but a
+// member has had all of those in memory, so it stays below this size.
 constexpr std::uint64_t kStateBytesMax = std::uint64_t{1} << 30;
 
-// Every opening of a database creates a log with a higher number than all before.
+// Finds the highest number of a write-ahead log.  Every opening of a database creates a log with a
+// higher number, so this number shows whether the database was opened after STATE was written.
 leveldb::Status find_newest_log(leveldb::Env& env,
                                 const std::string& directory,
                                 std::uint64_t& number) {

@@ -41,7 +41,7 @@ struct KnownState {
 // Returns the beginning of the log according to `action`, if that is a learned truncation.
 std::optional<Begin> begin_made_by(const Action& action);
 
-// Follows the successful writes of a store.
+// Keeps a KnownState up to date with the successful writes of a store.
 class StateTracker {
  public:
   explicit StateTracker(KnownState state);
@@ -51,7 +51,7 @@ class StateTracker {
   KnownState state() const;
 
  private:
-  // Without the records that are not learned.
+  // KnownState::unlearned is not kept here; those records are in `unlearned_`.
   KnownState state_;
   PositionMap<Action> unlearned_;
 };

@@ -1,7 +1,8 @@
 #pragma once
 
-// The combined state of a store's learned records.  A start builds it from a summary and from
-// records; the running store adds what it writes, and makes the next summary from it.
+// The combined state of a store's learned records.  When the store is opened, this is built from
+// the newest summary (a stored copy of this state) and from the records that the summary does not
+// cover.  The running store adds what it writes, and makes the next summary from the result.
 
 #include "protocol/model/store_notes.h"
 
@@ -9,7 +10,7 @@ namespace holdfast::storage {
 
 class LearnedState {
  public:
-  // Keeps the keys of at least the last `key_positions` positions.
+  // Keeps the idempotency keys of at least the last `key_positions` positions.
   explicit LearnedState(std::size_t key_positions, StoreSummary summary = {});
 
   // Records may come in any order, and more than once.  Requires: action.learned.
@@ -23,7 +24,7 @@ class LearnedState {
  private:
   void raise_begin(const Action& action, Position begin);
 
-  // Without the keys.
+  // The idempotency keys are not kept here, but in `keys_`.
   StoreSummary state_;
   KeyTable keys_;
 };

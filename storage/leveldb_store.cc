@@ -136,7 +136,7 @@ StoreResult<Restored> LevelDbStore::open() {
   if (!restored) return die(std::move(restored.error()));
   if (const leveldb::Status opened = outcome({}); !opened.ok()) return die(opened, "opening it");
   known_.emplace(KnownState::of(*restored));
-  // The opening has made the file void, so it does no harm if it stays.
+  // Opening the database has made the file STATE invalid, so a failure to remove it does no harm.
   if (const std::string state = path_ + "/" + kStateName; device_.FileExists(state))
     maybe(device_.RemoveFile(state).ok());
   return restored;
@@ -149,7 +149,8 @@ StoreResult<void> LevelDbStore::look_at_files(Look how) {
   return {};
 }
 
-// LevelDB writes its memtable before it compacts a range, and no key is in this one.
+// LevelDB writes its memtable to a table before it compacts a range.  Compacting a range that has
+// no keys therefore does only that.
 StoreResult<void> LevelDbStore::flush() {
   const Slice beyond = "~";
   if (database_ != nullptr && env_.failure().ok()) database_->db().CompactRange(&beyond, &beyond);
@@ -170,7 +171,8 @@ void LevelDbStore::close() {
     const std::uint64_t number = parse_file_name(name.substr(name.rfind('/') + 1))->number;
     if (number >= file.files.oldest_log) file.log_bytes[number] = bytes;
   }
-  // Without the file, the member recovers if it finds damage at its next start.
+  // An error is ignored.  The file STATE matters only if the next start finds damage, and without
+  // it the member then recovers from the others, as after a lost disk.
   maybe(write_state(device_, path_, file).ok());
 }
 
@@ -342,7 +344,8 @@ StoreResult<Scrubbed> LevelDbStore::scrub(Position end, std::size_t bytes_max) {
     const std::lock_guard<std::mutex> guard(mutex_);
     scrub_ = place;
   }
-  // A time in the future comes from a wrong clock, and must not pass for a recent scrub.
+  // A time in the future comes from a wrong clock, and must not pass for a recent scrub.  So the
+  // age is the distance from now in either direction.
   const auto [earlier, later] = std::minmax(now_ms, place.verified_ms);
   const std::uint64_t age_ms = std::min(later - earlier, kAgeMaxMs);
   return Scrubbed{place.rest.has_value(),

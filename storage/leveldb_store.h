@@ -40,8 +40,9 @@ struct LevelDbOptions {
   std::uint64_t compact_after_erased = 10'000;
   std::uint64_t compact_after_bytes = 8 << 20;
 
-  // The size of a run, and the size of the records between two summaries.  A search reads a whole
-  // record in every level of LevelDB, so runs must stay small.
+  // `run_bytes` limits a run, one record that holds several consecutive entries.  A search reads a
+  // whole record in every level of LevelDB, so runs must stay small.  After `summary_bytes` of
+  // records the store writes a summary, which spares the next start from reading them.
   std::size_t run_bytes = 128 << 10;
   std::uint64_t summary_bytes = 64 << 20;
   // If true, open() also checks every record, and compares them with the summary.
@@ -51,14 +52,14 @@ struct LevelDbOptions {
   // Called with true before a scrub or a check reads, and with false afterwards, on the same
   // thread.  In between, reads should come from the device and not from a cache.  May be empty.
   std::function<void(bool)> bypass_cache{};
-  // A start finds the keys of at least this many positions at the end of the log.  Requires: it is
-  // not below the NodeOptions::key_positions of any member that uses the directory.
+  // open() finds the idempotency keys of at least this many positions at the end of the log.
+  // Requires: it is not below the NodeOptions::key_positions of any member that uses the directory.
   std::size_t key_positions = Restored::kKeyPositionsMax;
 };
 
 // Stores the records of one replica in a LevelDB directory (docs/internals/storage.md).  Any batch
-// may add runs, notes and summaries.  So if the stored format is below 4, the caller raises it in
-// its first batch.
+// may add runs, notes and summaries, which are kinds of records that older formats lack.  So if the
+// stored format is below 4, the caller must raise it in its first batch.
 //
 // Every call may block on file I/O.  The only background work is what LevelDB passes to
 // Env::Schedule().  A call waits for that work in two cases: when a second memtable fills up before
@@ -137,7 +138,8 @@ class LevelDbStore : public ReplicaStore {
   std::uint64_t table_bytes_below(Position bound) const;
   void compact_if_due(Position bound);
 
-  // The files as they are, also after an error.
+  // `device_` gives access to the real files, even after an error.  LevelDB uses `env_` instead,
+  // which stops changing them at the first error.
   SyncedLengthsEnv device_;
   FailStopEnv env_;
   const std::string path_;
@@ -170,7 +172,7 @@ class LevelDbStore : public ReplicaStore {
   // Used by the lane for reads.
   Codec read_codec_;
   FileWatch watch_{device_, path_};
-  // Set from the end of a round's records to the end of the round.
+  // A scrub checks all records first, and then the files.  This is set during the second part.
   std::unique_ptr<FileScrub> file_scrub_;
 
   // The following fields are used by the lane for deletions.
@@ -178,10 +180,12 @@ class LevelDbStore : public ReplicaStore {
   // How many bytes of tables the last compaction left in the range of deleted positions.
   std::uint64_t left_by_compaction_ = 0;
 
-  // The store has no record below this position.  Both lanes update it.
+  // The store has no record below this position.  The lanes for writes and for deletions both
+  // update it.
   std::atomic<std::uint64_t> erase_from_ = 0;
-  // A run that reaches across this position is not deleted, but its part below counts as deleted:
-  // a mark may have passed over votes there.
+  // The records below this position count as deleted.  A run (a record with several entries) that
+  // reaches across it stays on the disk, but reads must leave out its lower part.  A mark
+  // (learned_mark.h) may cover the votes there although they were never chosen.
   std::atomic<std::uint64_t> bound_ = 0;
 
   std::atomic<bool> dead_ = false;

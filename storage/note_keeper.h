@@ -1,7 +1,9 @@
 #pragma once
 
-// Adds notes and summaries to the batches of a store (docs/internals/storage.md).  It knows only
-// what the store has read and written, and nothing that is still in the replica's memory.
+// Adds two kinds of bookkeeping records to the batches of a store (docs/internals/storage.md).  A
+// *note* holds the part of the metadata that changes often.  A *summary* describes all learned
+// records, so that a start need not read them.  This class knows only what the store has read and
+// written, and nothing that is still in the replica's memory.
 
 #include <cstdint>
 
@@ -17,11 +19,11 @@ class NoteKeeper {
   // A summary is due after `summary_bytes` of records.
   NoteKeeper(const Scanned& scanned, std::uint64_t summary_bytes);
 
-  // Takes note of the next batch.  Returns false if it has no metadata, or if a note can hold
-  // everything that is new in the metadata.
+  // Call this first for each batch.  Returns true if the metadata record must be written.  That is
+  // not needed if the batch has no metadata, or if a note can hold everything that is new in it.
   bool begin(const WriteBatch& batch);
 
-  // Adds what is due to `out`, which has the other records of `batch`.
+  // Adds a note or a summary to `out` if they are due.  `out` has the other records of `batch`.
   void finish(const WriteBatch& batch,
               const LearnedMark& mark,
               const ScrubPlace& scrub,

@@ -16,8 +16,8 @@ inline Metadata metadata_of(const LegacyPromise& promise) {
   return metadata;
 }
 
-// Summaries came with format 3.  A search for one in an older directory would read all its records
-// once more.
+// Only format 3 and later have summaries.  Searching an older directory for one would read all its
+// records in vain.
 inline bool may_have_summaries(const Metadata& metadata) {
   return metadata.stored_format() > kUnstatedFormat;
 }

@@ -13,11 +13,12 @@ namespace holdfast::storage {
 
 // A decoded record.
 struct StoredRecord {
-  // Empty for the record of one position, and for a run.
+  // The contents of a record that holds no positions.  It is std::monostate for the record of one
+  // position, and for a run (a record with several entries).
   std::variant<std::monostate, Metadata, StoreNote, StoreSummary> other;
   // All positions of the record; for a note or a summary, the position beside which it lies.
   Interval positions;
-  // The wanted actions.
+  // The states of those positions of the record that the caller of decode() has asked for.
   std::vector<Action> actions;
   // Says up to which position the stored values are known to be chosen (learned_mark.h).
   RecordMark mark;

@@ -15,8 +15,9 @@ namespace holdfast::storage {
 // The options of every read: blocks are verified, and not cached.
 leveldb::ReadOptions read_options();
 
-// The error for a search that has ended at a lower key than the one it looked for.  LevelDB
-// verifies the index of a table only when it opens the table.
+// Returns the error for a seek that has landed on a lower key than the one it looked for.  A
+// damaged index of a table can cause that, because LevelDB verifies the index only when it opens
+// the table.
 leveldb::Status misled(const leveldb::Slice& key);
 
 class RecordCursor {

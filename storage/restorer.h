@@ -20,8 +20,8 @@ namespace holdfast::storage {
 // be learned, that is, known to be chosen (learned_mark.h).
 class Restorer {
  public:
-  // Keeps the keys of at least the last `key_positions` positions.  The records that `summary`
-  // calls learned need not be added.
+  // Keeps the idempotency keys of at least the last `key_positions` positions.  The records that
+  // `summary` lists as learned need not be added.
   explicit Restorer(std::size_t key_positions, StoreSummary summary = {});
 
   Restorer() : Restorer(Restored::kKeyPositionsMax) {}
@@ -34,7 +34,8 @@ class Restorer {
   // Adds a record of any kind.  A summary among them is passed over.
   void add(const StoredRecord& record);
 
-  // The newest note overrides its part of `metadata`.
+  // Returns the state of the replica.  Its metadata is `metadata`, updated with the fields that the
+  // newest note (a small bookkeeping record) holds.
   Restored take(Metadata metadata) const;
 
   // The metadata record and the newest note among the added records.
@@ -54,7 +55,8 @@ class Restorer {
  private:
   void take_mark(Position learned_below, std::uint64_t count);
 
-  // Its `first`, its `end`, and the unlearned records to which marks do not apply.
+  // Holds only `first`, `end`, and the unlearned records to which marks do not apply.  take() adds
+  // the rest.
   Restored restored_;
   std::optional<Metadata> metadata_;
   std::optional<StoreNote> note_;

@@ -1,6 +1,7 @@
 #pragma once
 
-// Decides which actions of a batch share a record, so that no position is ever in two records:
+// Decides which actions of a batch share one record, which is called a *run*.  Two rules ensure
+// that no position is ever in two records:
 //   - A run is written only where no position has a record, or over a run with the same bounds.
 //   - Any other write into a run *dissolves* it into single records, in the same batch.
 
@@ -30,8 +31,9 @@ class RunPacker {
 
   void restore(const Restored& restored);
 
-  // Puts runs where the rules allow them.  If a run is dissolved, its positions below `bound` are
-  // left out.  Fails if a stored record cannot be read.
+  // Adds the records for `written` to the LevelDB batch, as runs where the rules at the top of this
+  // file allow them.  If a run is dissolved, its positions below `bound` are left out.  Fails if a
+  // stored record cannot be read.
   StoreResult<void> put(std::vector<Written> written, Position bound);
 
  private:
@@ -46,7 +48,7 @@ class RunPacker {
   const std::string& path_;
   const std::size_t run_bytes_;
   leveldb::WriteBatch& out_;
-  // Every position that has a record, and truncated ones.
+  // Every position that has a record or is truncated.
   IntervalSet stored_;
   Codec codec_;
   std::string value_;

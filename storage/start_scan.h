@@ -11,12 +11,13 @@
 
 namespace holdfast::storage {
 
-// A part of the text of each error about a summary.
+// Every error about a wrong summary contains this text.
 inline constexpr std::string_view kWrongSummary = "the summary and the records disagree on ";
 
 struct Scanned {
   Restorer restorer;
-  // Its unlearned records have no payloads.
+  // The replica's state.  Its unlearned records lack their payloads until read_payloads() is
+  // called.
   Restored restored{};
   // No key but that of the metadata is below this position.
   Position lowest = Position::max();
@@ -32,7 +33,8 @@ StoreResult<Scanned> scan_from_summary(RecordCursor cursor,
                                        const std::string& path,
                                        std::size_t key_positions = Restored::kKeyPositionsMax);
 
-// Fails with kCorrupt unless a start from the summary has found what `all` records say.
+// Compares the state found from the summary (`summarized`) with the state found by reading every
+// record (`all`).  Fails with kCorrupt if they differ.
 StoreResult<void> compare_scans(const Scanned& summarized,
                                 const Restorer& all,
                                 const std::string& path);

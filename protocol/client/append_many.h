@@ -12,11 +12,13 @@ namespace holdfast::protocol_client {
 
 class AppendPack {
  public:
-  // A request is answered as a whole, so several must fit into the coordinator's window.
+  // The limits of one request.  A request is answered only as a whole, so it is kept small enough
+  // that several fit among the appends that the coordinator has in flight.
   static constexpr std::size_t kEntries = 64;
   static constexpr std::size_t kBytes = 128 << 10;
 
-  // `bytes_max` limits the entries with what surrounds each, but not the first entry.
+  // `bytes_max` limits the total size of the entries, including the overhead of each added one.
+  // The entry of `first` is taken even if it is larger.
   explicit AppendPack(AppendRequest first, std::size_t bytes_max = kBytes);
 
   // Returns false if the entry needs a request of its own.
@@ -29,7 +31,7 @@ class AppendPack {
   std::size_t room_;
 };
 
-// Returns the reply that tells these outcomes.  Requires: there is at least one.
+// Returns the reply that reports these outcomes.  Requires: `outcomes` is not empty.
 decltype(Response::body) reply_of(std::vector<AppendOutcome> outcomes);
 
 // Returns the outcomes of a request with `count` entries.  They are unknown if the reply does not

@@ -57,7 +57,8 @@ void AppendQueue::append_again(
   Pending& pending = pending_.rbegin()->second;
   pending.after = after.value_or(Position{});
   pending.is_repeat = true;
-  // The caller has been told if later entries are in the log, and may want this one all the same.
+  // A repeat is not refused because later entries of the stream are in the log.  The caller already
+  // knows their outcomes, and has asked for this entry all the same.
   pending.last_sequence = nullptr;
   pending.sent_before = after.has_value();
 }
@@ -97,8 +98,9 @@ std::string AppendQueue::ask_status(Instant now) {
   return encode(Request{.id = kStatusId, .body = StatusRequest{has_asked_first_}}, version_);
 }
 
-// A member that refuses the status request would refuse the appends too.  Small appends are sent
-// nevertheless, and refused() handles their errors.
+// Handles the reply to the status request that precedes appends.  If a large entry waits and the
+// member would turn it away, the queue leaves that member without sending the entry.  Otherwise the
+// appends are sent even after an error, and refused() handles their errors.
 void AppendQueue::take_status(const Response& response, Instant now) {
   awaits_status_ = false;
   const auto* const failed = std::get_if<Failed>(&response.body);
@@ -276,7 +278,7 @@ void AppendQueue::refused(std::uint64_t id, const Failed& failed, Instant now) {
   fail(id, failed);
 }
 
-// `failed` is reported if the deadline passes first.
+// Marks an append to be sent again.  If its deadline passes first, it fails with `failed`.
 void AppendQueue::send_later(std::uint64_t id, const Failed& failed) {
   Pending& pending = pending_.at(id);
   pending.sent = false;
@@ -331,7 +333,7 @@ void AppendQueue::expire(Instant now) {
 
 void AppendQueue::fail_all(const Failed& why, Instant now) {
   disconnect(why, now);
-  // The appends that the callbacks add stay, because otherwise the loop might never end.
+  // A callback may add new appends.  These are not failed, because the loop might then never end.
   for (const std::uint64_t last = last_id_; !pending_.empty() && pending_.begin()->first <= last;)
     fail(pending_.begin()->first, why);
 }

@@ -73,7 +73,8 @@ class AppendQueue {
 
   void on_frame(std::string_view frame, Instant now);
 
-  // Reports Channel::heard_at(), so that a member is not abandoned while bytes move.
+  // Passes on the time at which bytes last arrived (Channel::heard_at()), so that a member on a
+  // slow link is not abandoned as silent.
   void on_heard(Instant at);
 
   // Fails the appends whose deadline has passed.
@@ -138,7 +139,7 @@ class AppendQueue {
   ChosenPosition chosen_;
   // True while appends wait for the status that renews `chosen_`.
   bool awaits_status_ = false;
-  // True if that request has StatusRequest::before_write.
+  // True if the last status request had StatusRequest::before_write set.
   bool has_asked_first_ = false;
   Duration patience_;
   Random& random_;
@@ -154,8 +155,8 @@ class AppendQueue {
   std::optional<Instant> silent_since_;
   // The outstanding appends by request id.  Ids ascend in the order of the calls of append().
   std::map<std::uint64_t, Pending> pending_;
-  // A request has the id of its first append.  These are the unanswered ones with several appends,
-  // and their numbers.
+  // The number of appends in each unanswered request that has more than one.  The key is the id of
+  // the request, which is that of its first append.
   std::map<std::uint64_t, std::size_t> counts_;
   std::uint64_t last_id_ = 0;
   // The last key that the queue has drawn.
@@ -168,7 +169,8 @@ class AppendQueue {
   bool awaits_answers_ = false;
   // The id of the next append to send.  All lower ids have been sent on this connection.
   std::uint64_t next_to_send_ = 1;
-  // After the member reported an overload: the time when sending resumes, and the next pauses.
+  // Used after the member has reported an overload: the time when sending resumes, and the growing
+  // pauses for further overloads.
   Instant resume_at_;
   Backoff overload_;
 };

@@ -1,8 +1,8 @@
 #pragma once
 
-// The decisions of `holdfast backup`: which member is read, which positions and settings the backup
-// gets, and when it begins again.  It keeps retention from deleting what it has yet to copy
-// (protocol/server/backup_pins.h).  The caller writes the file.
+// The logic of `holdfast backup`: which member is read, which positions and settings the backup
+// gets, and when the backup starts over.  While it runs, it keeps retention from deleting the
+// entries that it has yet to copy (protocol/server/backup_pins.h).  The caller writes the file.
 
 #include <cstdint>
 #include <functional>
@@ -19,7 +19,7 @@ struct BackupRange {
   Position end;
   // The log's limits and holds, or nullopt for a stored backup that lacks them.
   std::optional<Retention> retention{};
-  // The other settings, which are empty too if `retention` is, and the format of the log.
+  // The log's access settings, which are empty if `retention` is unset, and the log's format.
   Access access{};
   std::uint32_t format = kFormat4;
   // The positions that earlier restores have left out.

@@ -33,17 +33,19 @@ inline bool is_key_in_use(const Failed& failed) {
   return failed.kind == ErrorKind::kBadRequest && failed.position;
 }
 
-// Returns the error kTruncated if entries of the Unix time `since_ms` or later may be truncated.
-// `found` is the machine's answer to a FindRequest, and `status` its status after that.  Only an
-// older entry that is still in the log proves that none is gone.
+// Returns the error kTruncated if entries of the Unix time `since_ms` or later may have been
+// truncated.  `found` is the machine's answer to a FindRequest for that time, and `status` is its
+// status after that answer.  In a truncated log, only an older entry that is still there proves
+// that no wanted entry is gone.
 inline std::optional<Failed> gap_since(std::uint64_t since_ms,
                                        Position found,
                                        const MemberStatus& status) {
-  // A status does not report that the log's time is ahead of the clock by less than this.
+  // MemberStatus::log_time_ahead_ms is 0 for a lead of less than this, so a time counts as lying in
+  // the future only with this margin.
   constexpr std::uint64_t kAheadMs = 10'000;
   const bool is_to_come =
       status.clock_ms != 0 && since_ms > status.clock_ms + status.log_time_ahead_ms + kAheadMs;
-  // Position 0 never has an entry.
+  // Position 0 never has an entry, so a log that begins at position 1 has lost nothing.
   if (found > status.begin || status.begin <= Position{1} || is_to_come) return std::nullopt;
   return Failed{
       .kind = ErrorKind::kTruncated,

@@ -12,7 +12,8 @@ namespace holdfast::protocol_client {
 
 class ChosenPosition {
  public:
-  // No entry lies at position 0, so that is right for a client that knows nothing.
+  // Returns 0 while the client knows no position.  That is a valid `after`, because no entry lies
+  // at position 0.
   Position get() const { return position_; }
 
   // Notes a position that the machine in use has just reported as chosen.
@@ -24,8 +25,9 @@ class ChosenPosition {
   // Call when the client turns to another machine, since the last one may have been far behind.
   void distrust() { noted_at_.reset(); }
 
-  // If false, ask for the status first.  An old position is safe, but an append that carries it
-  // cannot be repeated after an unknown outcome.
+  // Returns false if the position may be outdated.  The client should then ask for a status before
+  // it appends.  An old position is safe, but the coordinator may be unable to check a repeat of
+  // the append for duplicates that far back.
   bool is_recent(const ClientOptions& options, Instant now) const {
     return noted_at_ && now <= *noted_at_ + options.silence / 3;
   }

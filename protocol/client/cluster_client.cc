@@ -46,7 +46,8 @@ bool is_turned_away(const ClientResult<Response>& response) {
          failed->kind != ErrorKind::kOverloaded;
 }
 
-// A watch is not renewed for a shorter time than this, which a machine may need to ask its service.
+// A watch is not sent again if less than this is left of its timeout, because a machine may need
+// that long to ask its service.
 constexpr Duration kWatchMin = Duration::milliseconds(100);
 
 std::size_t bytes_of(const AppendRequest& request) {
@@ -132,7 +133,9 @@ ClientResult<Answered> ClusterClient::query(const Address& at,
       ask(at, {.body = QueryRequest{std::move(question), consistency}}, patience));
 }
 
-// Waits at one machine for a limited time, because nothing arrives from a machine that is gone.
+// Sends one watch request to `at`, and returns `previous` if the answer stays the same.  The wait
+// is kept short even if the deadline is far away, because a dead machine is as silent as one whose
+// answer has not changed.
 ClientResult<Response> ClusterClient::watch_once(const Address& at,
                                                  const std::string& question,
                                                  const Answered& previous,
@@ -186,8 +189,10 @@ ClientResult<MemberStatus> ClusterClient::administer(const Address& at,
   return answer_of<MemberStatus>(ask(at, {.body = request}, patience, options().silence));
 }
 
-// A child that went on with its parent's keys would get the answers of its siblings, and one that
-// used its parent's connections would take their replies.  Closing the copies sends nothing.
+// After a fork(), the child drops the idempotency keys and connections that it has inherited.  With
+// the same keys it would get the answers meant for other processes, and on the same connections it
+// would read their replies.  Closing the child's copy of a connection sends nothing, so the parent
+// can go on using it.
 void ClusterClient::leave_parent() {
   const std::uint64_t process = dialer_->process();
   if (std::exchange(process_, process) == process) return;
@@ -703,7 +708,8 @@ NodeId ClusterClient::member_at(const Address& at) const {
 ClientResult<Channel*> ClusterClient::channel(const Address& at, Instant deadline) {
   leave_parent();
   auto& open = channels_[at.text()];
-  // No response is due between two requests, so a readable channel has been closed by the member.
+  // No response is due between two requests, so if the channel is readable now, the member has
+  // closed it.
   if (open != nullptr && !open->is_readable()) return open.get();
   open = nullptr;
   if (visited_ && *visited_ != at.text()) channels_.erase(std::exchange(*visited_, at.text()));

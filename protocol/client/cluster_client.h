@@ -41,7 +41,8 @@ struct RetentionLimits {
   std::optional<std::uint64_t> bytes{};
 };
 
-// Whether a search by time may succeed although entries since that time may be truncated.
+// Whether a search by time is allowed to succeed although entries since that time may have been
+// truncated.
 enum class Gap : std::uint8_t { kRefused, kAccepted };
 
 class WriteCall;
@@ -77,8 +78,9 @@ class ClusterClient {
 
   // Has the cluster's service (docs/program/services.md) apply `command`, and returns its answer.
   // The client repeats the command as often as necessary, and it is applied once.  After kUnknown
-  // it may have been applied, or may still be until this client's next command is.  After any other
-  // error it was not.  Without `key`, the client numbers its commands itself.
+  // the command may have been applied, or may be applied later, but not after this client's next
+  // command.  After any other error it was not applied.  Without `key`, the client numbers its
+  // commands itself.
   ClientResult<Answered> submit(std::string command, Duration patience, IdempotencyKey key = {});
 
   // Repeats a command that has failed with kUnknown, with Failed::key and Failed::after of that
@@ -100,8 +102,9 @@ class ClusterClient {
                                Consistency consistency = Consistency::kLinearizable);
 
   // Waits until the answer to `question` differs from `previous`, which query() or watch() has
-  // returned, and returns it.  It is never from an older state.  If the answer is still the same
-  // after `patience`, returns `previous`.  The second overload asks only the machine at `at`.
+  // returned, and returns the new answer.  That answer never comes from an older state than
+  // `previous`.  If the answer is still the same after `patience`, returns `previous`.  The second
+  // overload asks only the machine at `at`.
   ClientResult<Answered> watch(const std::string& question,
                                const Answered& previous,
                                Duration patience);
@@ -110,8 +113,9 @@ class ClusterClient {
                                const Answered& previous,
                                Duration patience);
 
-  // Sends an operator's request to the coordinator's service, or once to that of the member at
-  // `at`.  Returns the status of that member.
+  // Sends an operator's request to the service on the coordinator.  The second overload sends it to
+  // the member at `at` instead, and does not retry.  Both return the status of the member that has
+  // handled the request.
   ClientResult<MemberStatus> administer(const ServiceRequest& request, Duration patience);
   ClientResult<MemberStatus> administer(const Address& at,
                                         const ServiceRequest& request,
@@ -160,8 +164,8 @@ class ClusterClient {
                                           Consistency consistency = Consistency::kLinearizable);
 
   // Asks for a page without waiting for it, so that the machine reads it while the caller works on
-  // the page before.  The next read with Consistency::kStale returns it, if that has the same
-  // address and range.
+  // the previous page.  The next read with Consistency::kStale returns this page if it names the
+  // same address and range.
   void read_ahead(const Address& at, const ReadRequest& range, Duration patience);
 
   // Returns the position of the first entry that was appended at the Unix time `since_ms` or later,
@@ -185,8 +189,8 @@ class ClusterClient {
   ClientResult<RetentionReport> release_hold(std::string name, Duration patience);
   // Replaces the roles that `roles` names.  If it names none, all roles are removed.
   ClientResult<RetentionReport> set_roles(RoleTable roles, Duration patience);
-  // Sets a hold that expires, and that only the coordinator's memory has (pin.h).  The position
-  // Position::max() ends it.  The report has only the beginning of the log.
+  // Sets a pin (pin.h): a hold that expires, and that the coordinator keeps only in memory.  The
+  // position Position::max() removes the pin.  Only RetentionReport::begin is set in the result.
   ClientResult<RetentionReport> set_pin(Retention::Hold pin, Duration patience);
   // Sends any of the above requests, as RetentionRequest::purpose says.
   ClientResult<RetentionReport> retention(const RetentionRequest& request, Duration patience);
@@ -220,13 +224,14 @@ class ClusterClient {
   // Closes all connections except the one to `at`.
   void keep_only(const Address& at);
 
-  // Says that the next questions are those of a reader, so their connections are not urgent
-  // (hello.h).  A read or a query has the same effect, and a write or a change ends it.
+  // Marks the client as a reader, so that its new connections do not claim the places that a full
+  // member keeps for urgent clients (kUrgentClient in hello.h).  A read or a query has the same
+  // effect, and a write or a change ends it.
   void begin_reading() { is_reader_ = true; }
 
-  // Returns what `search` returns.  Each connection that it opens closes the one that it opened
-  // before.  Otherwise readers who wait for a silent machine hold places at all other members, and
-  // many such readers keep the writers out.
+  // Calls `search`, and returns its result.  During that call, each new connection closes the one
+  // that the call opened before.  Otherwise a reader that waits for a silent machine would keep its
+  // connections to all other members, and many such readers would leave no room for writers.
   template <typename Search>
   auto visit_one_at_a_time(const Search& search) {
     begin_reading();
@@ -275,7 +280,7 @@ class ClusterClient {
   ClientResult<Answer> write_once(Body body, Duration patience);
   // Gives up the connections and the keys of the parent, if this is the child of a fork().
   void leave_parent();
-  // `after` is the field of `request`.
+  // `after` must refer to the field of that name inside `request`, which this function sets.
   ClientResult<Response> first_attempt(const Request& request,
                                        std::optional<Position>& after,
                                        const WriteCall& call);
@@ -327,7 +332,7 @@ class ClusterClient {
   IdempotencyKey unknown_key_;
   std::optional<Position> unknown_after_;
   Backoff follow_backoff_;
-  // The highest version of a list that was adopted.
+  // The highest version of a member list that this client has adopted.
   std::uint64_t list_version_ = 0;
 };
 

@@ -19,9 +19,10 @@ namespace holdfast::protocol_client {
 // The maximum number of bytes that a frame needs in addition to the log entry that it carries.
 inline constexpr std::size_t kClientOverheadBytes = 4096;
 
-// A member sends this frame while a request is arriving slowly, and while the entries of a write
-// move on to other members.  So a client can tell a slow link from a dead member, even behind a
-// proxy.  The frame is shorter than a checksum, so it is no response.
+// A member sends this frame while a request is arriving slowly, and while it is still sending the
+// entries of a write to other members.  That lets a client tell a slow link from a dead member,
+// even behind a proxy.  The frame is shorter than a checksum, so it cannot be mistaken for a
+// response.
 inline constexpr std::string_view kProgressFrame = "moving";
 
 // Returns an error if `request` is too new for a connection with the client protocol `version` (see

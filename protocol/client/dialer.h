@@ -46,13 +46,15 @@ class Channel {
   virtual bool is_readable() const = 0;
 
   virtual Error send_frame(std::string_view body, Instant deadline) const = 0;
-  // Passes over kProgressFrame (codec.h).  After a timeout, another call goes on with the frame.
+  // Receives the next frame, skipping any kProgressFrame (codec.h).  After a timeout, the next call
+  // continues with the partly received frame.
   virtual Error receive_frame(Frame& frame, Instant deadline) = 0;
 
   // Returns the time at which bytes were last read, including kProgressFrame and parts of frames.
   virtual Instant heard_at() const { return {}; }
 
-  // Like send_frame().  A channel on which sending blocks reads meanwhile, and extends the wait.
+  // Like send_frame().  If sending blocks, an implementation can read in the meantime, and extend
+  // the wait while bytes arrive from the member.
   virtual Error send_extended(std::string_view body, Instant deadline, const WaitExtension&) {
     return send_frame(body, deadline);
   }
@@ -86,7 +88,8 @@ class Dialer {
 // member `receiver`.  Receiver 0 accepts any machine.
 Hello hello_of(const ClientOptions& options, NodeId receiver);
 
-// Like hello_of(), with kUrgentClient (hello.h).  A reader must not send it.
+// Like hello_of(), but marks the client as urgent (kUrgentClient in hello.h), so that a member with
+// no free connections may still accept it.  A reader must not send this hello.
 Hello urgent_hello_of(const ClientOptions& options, NodeId receiver);
 
 // Sets the timeout of `request` from `deadline`, sends the request and waits for the reply.  The
@@ -110,8 +113,9 @@ ClientResult<Response> receive_response(Channel& channel,
                                         Instant deadline,
                                         const WaitExtension& extension = {});
 
-// Returns true if an entry of this size is worth a round trip to learn whether the machine would
-// redirect it (StatusRequest::before_write).  An entry that the machine is sure to refuse is not.
+// Returns true if an entry of this size is so large that the client should first ask whether the
+// machine would redirect it (StatusRequest::before_write).  Returns false if the entry is so large
+// that the machine is sure to refuse it.
 bool is_worth_asking_first(std::size_t entry_bytes, std::size_t frame_bytes_max);
 
 }  // namespace holdfast::protocol_client

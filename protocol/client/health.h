@@ -26,10 +26,11 @@ std::string out_of_touch_text(Duration age);
 // Returns the members that vote but answer no coordinator.  They do not help to choose entries.
 std::vector<NodeId> cut_off_among(std::span<const MemberStatus* const> members);
 
-// Tells a service's log from a plain one, also while some members run the wrong program.
-// Each element of `members` has a `status`, which is empty if that member does not answer.  A
-// service that has served a client or has a snapshot owns the log.  Otherwise most members are
-// right, and the coordinator breaks a tie.
+// Returns true if the log belongs to a replicated service, even while some members run the wrong
+// program.  Each element of `members` has a `status`, which is empty if that member does not
+// answer.  The result is true if any member's service has served a client or has a snapshot.
+// Otherwise it depends on whether most of the answering members run a service, and the coordinator
+// breaks a tie.
 template <typename Members>
 bool is_log_of_service(const Members& members) {
   bool has_service = false;

@@ -197,7 +197,8 @@ std::optional<HealthSummary> summary_of_refusals(std::span<const SeenMember> mem
 }
 
 HealthSummary summary_without_coordinator(const Groups& groups) {
-  // Members that are cut off from each other may have the entries that one of them has lost.
+  // While members are cut off from each other, damage is not reported as the cause: the entries
+  // that one member has lost may be on another that it cannot reach.
   const bool is_cut = groups.down.empty() && !groups.are_connected;
   if (groups.has_lost && !groups.is_in_touch && !is_cut) {
     return {Level::kStopped,

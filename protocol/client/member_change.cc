@@ -40,7 +40,8 @@ class MemberChange {
       const bool decides = request_.purpose == ChangeMembersRequest::Purpose::kChange;
       if (has_changed && (progress() != ChangeProgress::kAbsent || (may_have_begun_ && decides)))
         return follow();
-      // A change whose first list is being written shows in no list yet, and may be this very one.
+      // While the first member list of a change is still being written, no list shows the change.
+      // The change that the refusal speaks of may then be this very one, so the call waits.
       const bool is_early =
           list_.goal.empty() && failed.text == "another change of the members is under way";
       const bool may_pass = has_changed || is_early || failed.kind == ErrorKind::kNewcomerWaits ||
@@ -141,7 +142,8 @@ class MemberChange {
 }  // namespace
 
 void ChangeWait::adapt_to(const Failed& failed) {
-  // Of a machine that is down, members say that it "cannot be reached".
+  // More time helps only if a machine "does not answer" yet.  If the machine is down, the error
+  // says "cannot be reached" instead.
   if (failed.kind != ErrorKind::kNewcomerWaits ||
       failed.text.find(" does not answer") == std::string::npos)
     return;

@@ -24,9 +24,10 @@ struct ChangeControl {
   std::function<void(const std::string&)> report;
   // Returns true if the call should stop waiting.  A request that was sent is still awaited.
   std::function<bool()> is_interrupted;
-  // If this is above `request_timeout`, the timeout doubles up to it while requests end because a
-  // machine has not answered yet.  Distant machines need that: a member spends up to 16 round trips
-  // on each new or moved machine, and begins again with each request.
+  // If this is above `request_timeout`, the timeout of a request doubles, up to this limit, each
+  // time that a request fails because a machine has not answered yet.  Distant machines need that:
+  // a member spends up to 16 round trips on checking each new or moved machine, and starts these
+  // checks over with each request.
   Duration request_timeout_max{};
 };
 

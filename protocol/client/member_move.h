@@ -1,7 +1,8 @@
 #pragma once
 
-// The decisions of `holdfast member move --all`, which brings a cluster back when too many members
-// have new addresses for a quorum to change the list (docs/internals/proofs.md, 13).
+// The logic of `holdfast member move --all`.  That command brings a cluster back when so many
+// members have new addresses that no quorum is left to change the member list
+// (docs/internals/proofs.md, 13).
 
 #include <cstdint>
 #include <vector>

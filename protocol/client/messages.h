@@ -93,8 +93,8 @@ struct Failed {
   ErrorKind kind = ErrorKind::kBadRequest;
   // A message for people that says what failed and why.
   std::string text;
-  // For reads: the first position that caused the error.  For an append with kBadRequest: the entry
-  // with other bytes that has its key.
+  // For reads: the first position that caused the error.  For an append with kBadRequest: the
+  // position of a different entry that already has the same idempotency key.
   std::optional<Position> position{};
   // For kNotCoordinator: the coordinator, as far as this member knows.
   std::optional<NodeId> coordinator{};
@@ -118,11 +118,13 @@ struct Failed {
 // Keeps the entries of a stream in the order of its calls, however often they are sent
 // (docs/internals/proofs.md, 8).  An entry that would break the order is refused with kMissing.
 struct StreamOrder {
-  // The key of the entry before the request's first one, unless its outcome is known.  While the
-  // coordinator lacks it, the error has no position, and the entries can be sent again.
+  // The key of the stream's entry just before this request, or empty if the client already knows
+  // that entry's outcome.  If the coordinator lacks that entry, it refuses the request with an
+  // error that has no position, and the client can send the entries again.
   IdempotencyKey follows{};
-  // The stream's keys go on from the request's first one with consecutive sequence numbers, up to
-  // this one.  If a later one of them is in the log, the error has its position, and is final.
+  // The keys of the stream have consecutive sequence numbers from the request's first key up to
+  // this number.  If an entry with a later one of these keys is already in the log, the request is
+  // refused for good, and the error has the position of that entry.
   std::uint64_t last_sequence = 0;
 
   bool operator==(const StreamOrder&) const = default;
@@ -140,7 +142,7 @@ struct AppendRequest {
   // Further entries with the same `after`, each an append of its own.  The reply is then Appended,
   // or one Failed that holds for all.
   std::vector<KeyedEntry> more{};
-  // From version 7 on.
+  // Sent only from version 7 of the client protocol on.
   StreamOrder order{};
 
   std::size_t count() const { return more.size() + 1; }
@@ -191,7 +193,7 @@ struct ChangeMembersRequest {
     kChange = 0,
     kCancel = 1,         // stop the change after the addition or removal in progress
     kFinishUpgrade = 2,  // allow the log to use features that older releases cannot read
-    // Any member answers these by itself, without a quorum (member_move.h).
+    // Any member answers the following three by itself, without a quorum (member_move.h).
     kCheckMove = 3,  // check that `moved` answers at its new addresses, and not at its old one
     kCallMoved = 4,  // check that, and call it there until the list changes its address
     kMarkMoved = 5,  // check that, and count no other directory of that member any more
@@ -222,7 +224,7 @@ struct ChangeMembersRequest {
 
 // Asks a machine from which machine it learns the log, and which listeners learn the log from it.
 struct ListenersRequest {
-  // What else the reply has.
+  // Selects an optional part of the reply.
   enum class Detail : std::uint8_t {
     kNone = 0,
     kReaders = 1,  // Branch::readers
@@ -283,10 +285,12 @@ struct RetentionRequest {
 // Answered.
 struct SubmitRequest {
   Payload command;
-  // A client has one command at a time, with rising sequence numbers.  A repeat gets the answer of
-  // the first application.  A command without a key is applied each time that it arrives.
+  // A client has at most one command outstanding, and numbers its commands in rising order.  A
+  // repeat gets the answer that the command got when it was applied.  A command without a key is
+  // applied each time that it arrives.
   IdempotencyKey key;
-  // Like AppendRequest::after.  Without it, the key protects only until its session expires.
+  // Like AppendRequest::after.  If it is unset, the key prevents duplicates only until the service
+  // forgets the client's session (its last command and answer).
   std::optional<Position> after = std::nullopt;
 };
 
@@ -305,7 +309,8 @@ struct QueryRequest {
 // Answered, or the error kNotCaughtUp if the answer has stayed the same for Request::patience.
 struct WatchRequest {
   std::string question;
-  // Answered::position of that answer, and hash_bytes() of its text.
+  // These two identify the answer that the client has: its Answered::position, and hash_bytes() of
+  // its text.
   Position position = {};
   std::uint64_t hash = 0;
 };
@@ -322,7 +327,8 @@ struct ServiceRequest {
   Purpose purpose = Purpose::kSnapshot;
   Position after = {};
   std::uint32_t version = 0;
-  // For kAccept: the position from which on the operator gives up answers that contradict it.
+  // For kAccept: the operator agrees to give up the answers that clients have got from this
+  // position on, which the accepted member's state may contradict.
   std::optional<Position> discards_from = {};
 };
 
@@ -379,8 +385,8 @@ std::size_t entries_in(const Request& request);
 
 // The answer of a service.
 struct Answered {
-  // The position at which the command was applied.  For a query, that of the last command before
-  // it, or 0.
+  // The position at which the command was applied.  For a query: the position of the last command
+  // that was applied before it, or 0 if there is none.
   Position position;
   std::string answer;
 
@@ -459,9 +465,11 @@ struct ServiceStatus {
   std::uint32_t version = 1;
   // False if this machine only warns of differences.
   bool compares = false;
-  // Its answers or its state differ from the log's record, or the members do not agree.
+  // True if this machine's answers or state differ from what the log records, or if the members do
+  // not agree with each other.
   bool differs = false;
-  // It answers nothing until the next snapshot.
+  // True if the service answers no client until the next snapshot, because it differs from the
+  // other machines or has skipped a command.
   bool is_suspended = false;
 
   bool operator==(const ServiceStatus&) const = default;
@@ -508,8 +516,8 @@ struct MemberStatus {
   std::optional<std::int64_t> certificate_expires{};
   // The time on the member's wall clock, in Unix milliseconds.
   std::uint64_t clock_ms = 0;
-  // The time since the machine last had every entry that a coordinator then called chosen, or since
-  // its start.
+  // The time since the machine last had every entry that a coordinator knew to be chosen.  If it
+  // has never had them, the time since the machine's start.
   std::optional<Duration> age{};
   // True if the age is so high that readers should use another machine.
   bool out_of_touch = false;
@@ -523,7 +531,7 @@ struct MemberStatus {
   std::optional<Duration> scrub_age{};
   // Unset if the machine runs no service.
   std::optional<ServiceStatus> service{};
-  // Tells the machine's log from others with the same cluster id.
+  // Distinguishes the machine's log from other logs that have the same cluster id.
   Founding founding{};
   // The established connections to other members.
   std::vector<LinkStatus> links{};
@@ -531,9 +539,11 @@ struct MemberStatus {
   std::uint64_t lost = 0;
   // When the machine last dealt with damage of its disk, in Unix milliseconds; 0 if it never did.
   std::uint64_t damage_found_ms = 0;
-  // True from a rebuild until nothing is left to fetch or to recover.
+  // True from the rebuild of a damaged store until the member has nothing left to fetch or to
+  // recover.
   bool is_repairing = false;
-  // By how much the time of the log's last entry is ahead of the member's clock; 0 below 10 s.
+  // How far the timestamp of the log's last entry is ahead of the member's clock.  A lead of less
+  // than 10 s is reported as 0.
   std::uint64_t log_time_ahead_ms = 0;
   // The positions that restores have left out.
   RestoreGaps gaps{};
@@ -593,10 +603,11 @@ struct ConnectedReader {
 struct MachineFiles {
   // A hash of each key's value in the configuration file, as that file is now.
   std::map<std::string, std::uint64_t> values{};
-  // The keys in which that file differs from the configuration in force.
+  // The configuration keys whose values in the file differ from those in force.
   std::vector<std::string> pending{};
-  // What is in use: the machine's key as in Peer::key, a hash of its certificate, and a hash of the
-  // authorities that it trusts.  Empty and 0 without TLS.
+  // The TLS material in use: the fingerprint of the machine's key (as in Peer::key), a hash of its
+  // certificate, and a hash of the certificate authorities that it trusts.  They are empty or 0
+  // without TLS.
   std::string key{};
   std::uint64_t certificate = 0;
   std::uint64_t authorities = 0;

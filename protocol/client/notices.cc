@@ -38,7 +38,8 @@ void note_hold(const Survey& found, Notices& notices) {
     return row.status && row.status->disk && row.status->disk->wanted_bytes;
   });
   if (!exceeds_limit && !lacks_space) return;
-  // The name is empty on pages that need no role.
+  // The hold's name is empty in a survey for a status page, because that page needs no access role
+  // and so must not reveal the name.
   const std::string& name = hold->name;
   const std::string word = name.empty() ? "NAME" : name.starts_with('-') ? "-- " + name : name;
   notices.push_back({"retention",

@@ -33,12 +33,12 @@ struct ClientOptions {
   TlsPtr tls;
 
   // How long to wait for a connection to a member before trying the next one.  While members answer
-  // late, a Client's writes and queries raise it up to `silence`.
+  // late, a Client's writes and queries wait longer, up to `silence`.
   Duration connect_deadline = Duration::seconds(1);
 
   // How long to wait for the reply to an append before sending it to the next member, in case the
-  // host has failed or the process is stopped.  The time starts
-  // again whenever the member reports that bytes move, which it does four times a second.
+  // host has failed or the process is stopped.  The time starts again whenever the member reports
+  // that a transfer is making progress, which it does four times a second.
   Duration silence = Duration::seconds(3);
 
   // The first pause before another attempt.  It grows up to 32 times as long while attempts fail,

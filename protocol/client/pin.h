@@ -1,8 +1,8 @@
 #pragma once
 
 // A pin keeps retention from deleting what a backup or a long read has yet to copy
-// (docs/operate/retention.md).  The copy may succeed without it, so a failed request only postpones
-// the next one.
+// (docs/operate/retention.md).  The copy can succeed without a pin, so a failed request to set the
+// pin is not an error; it only delays the next such request.
 
 #include <algorithm>
 #include <string>
@@ -31,7 +31,7 @@ class Pin {
   // Like set(), unless the last request was only a moment ago.
   bool advance(Position from) { return client_.dialer().now() < due_ || set(from); }
 
-  // Without this call the pin expires.
+  // Removes the pin.  If this is never called, the pin expires by itself.
   void release() {
     if (is_set_) set(Position::max());
   }

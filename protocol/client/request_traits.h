@@ -32,8 +32,8 @@ struct RequestTraits {
     T value_;
   };
 
-  // Says what the request changes.  Only a request that changes nothing may be passed to the server
-  // inside a step of the node.
+  // Says what the request changes.  While the member's Node is handling an event, only a request
+  // that changes nothing is allowed to be passed to the server.
   enum class Effect : std::uint8_t {
     kNone,
     kWrites,       // it appends to the log, or truncates it

@@ -32,10 +32,12 @@ bool has_role(const RoleTable& table, Role role, const std::string& name);
 // Returns a warning if `name` is probably a mistake for the name of a client, and otherwise "".
 std::string warning_of_name(std::string_view name);
 
-// Returns an error if `list`, which may be null, has revoked the certificate behind `request`.
+// Returns an error if the member list `list` revokes the certificate with which `request` was made.
+// `list` may be null.
 std::optional<Failed> refusal_of_revoked(const MemberListPtr& list, const Request& request);
 
-// The same, and also if the roles in `list` deny `request` to Request::client.
+// Like refusal_of_revoked(), but also returns an error if the roles in `list` do not allow
+// Request::client to make `request`.
 std::optional<Failed> refusal_by_list(const MemberListPtr& list, const Request& request);
 
 // The roles in a machine's configuration file.

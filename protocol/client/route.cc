@@ -136,9 +136,9 @@ void Route::add(std::vector<ListedClient> list) {
   silent_.erase(fresh->id);
 }
 
-// The client pauses after it has tried every member, before it asks the same member again, and
-// after a late attempt.  The first attempt never counts as late, so one dead member causes no
-// pause.
+// The client pauses in three cases: it has tried every member, it is about to ask the same member
+// again, or the attempt was late (it took at least ClientOptions::connect_deadline).  The first
+// attempt never counts as late, so one dead member causes no pause.
 Duration Route::move_on(const Failed& why, std::size_t refusals, Instant now, Random& random) {
   if (refusals == 1) {
     backoff_.reset();

@@ -55,7 +55,7 @@ class Backoff {
   // Returns true if an attempt that has failed with `why` after the time `taken` shows strain.
   bool is_strain(const Failed& why, Duration taken) const;
 
-  // Returns the pause after such an attempt.
+  // Returns how long to pause after an attempt that has failed with `why` after the time `taken`.
   Duration after(const Failed& why, Duration taken, Random& random);
 
   void reset() { next_ = first_; }
@@ -84,8 +84,9 @@ class Route {
   // ClientOptions::forward is set, it does nothing and returns false.
   bool follow(const std::vector<ListedClient>& list);
 
-  // Like follow(), for a list that may be older than the known one: the members that it lacks stay,
-  // until a member sends its list.  A member at a new address becomes the target.
+  // Like follow(), for a list that may be older than the known one.  Known members that `list`
+  // lacks are therefore kept, until a member sends its own list.  If `list` has an address that was
+  // unknown, the member there becomes the target.
   void add(std::vector<ListedClient> list);
 
   // Reports that the target refused or did not answer, and that this is failure number `refusals`
@@ -121,7 +122,8 @@ class Route {
   bool lacks_coordinator_ = false;
   // Attempts in a row at which no member answered.
   std::size_t unanswered_ = 0;
-  // When the present run of failures began, or its last search.
+  // When the present series of failures began or, if that is later, when the client last searched
+  // for other members.
   std::optional<Instant> failing_since_;
   bool has_searched_ = false;
 };

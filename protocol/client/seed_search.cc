@@ -9,7 +9,7 @@
 namespace holdfast::protocol_client {
 namespace {
 
-// A machine counts as distant if a connection to it takes longer.
+// A machine counts as distant if connecting to it takes longer than this.
 constexpr Duration kNearConnectTime = Duration::milliseconds(200);
 
 template <typename Answer>
@@ -70,7 +70,9 @@ std::optional<ListOfMembers> SeedSearch::run(Dialer& dialer,
     const auto channel = dialer.open(place.address, hello_of(options, NodeId{}), until);
     if (!channel && place.is_seed && is_other_cluster(channel.error())) refusal_ = channel.error();
     if (!channel) continue;
-    // Each question takes a round trip, and the connection has taken at least two.
+    // A distant machine gets extra time for each answer.  An answer takes one round trip, and
+    // connecting has taken at least two, so a little over half of the time for connecting is
+    // enough.
     const Duration taken = dialer.now() - began;
     const Duration answer_time = taken > kNearConnectTime ? taken * 5 / 8 : Duration();
     const auto answered_by = [&] {

@@ -12,9 +12,9 @@ namespace holdfast::protocol_client {
 
 class SeedSearch {
  public:
-  // Returns the newest list that a machine reports by `deadline`.  It stops at a member that is in
-  // touch with a coordinator.  A distant machine that has accepted the connection by then may
-  // answer until `latest`.
+  // Returns the newest member list that a machine reports by `deadline`.  The search ends early at
+  // a member that is in touch with a coordinator.  If a distant machine has accepted the connection
+  // by `deadline`, the search waits for its answers until `latest` at most.
   std::optional<ListOfMembers> run(Dialer& dialer,
                                    const ClientOptions& options,
                                    Instant deadline,

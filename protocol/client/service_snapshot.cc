@@ -26,8 +26,8 @@ ClientResult<MemberStatus> write_service_snapshot(ClusterClient& client,
   }
   const Position after = found.next.previous();
   if (!accepted) return client.administer({ServiceRequest::Purpose::kSnapshot, after}, left());
-  // The member is asked first, because a suspended one would otherwise pass its new role on at
-  // once.
+  // The request goes to the member before it is made coordinator.  A member whose service is
+  // suspended counts as unfit, and without the request it would hand the role on at once.
   const ServiceRequest request{
       .purpose = ServiceRequest::Purpose::kAccept, .after = after, .discards_from = discards_from};
   while (true) {

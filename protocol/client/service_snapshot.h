@@ -1,6 +1,6 @@
 #pragma once
 
-// The decisions of `holdfast service snapshot`.
+// The logic of the command `holdfast service snapshot`.
 
 #include <optional>
 
@@ -9,10 +9,11 @@
 namespace holdfast::protocol_client {
 
 // Has the service write a snapshot that includes all commands so far, and returns the status of the
-// member that has written it.  The member `accepted` becomes the coordinator for that, and needs no
-// votes of suspended members.  If its state may contradict answers that clients have got, it
-// refuses and names a position, unless `discards_from` is that position.  Requires: the client
-// knows that member.
+// member that has written it.  `accepted`, if set, is the member whose state the operator declares
+// right.  That member becomes the coordinator and writes the snapshot, even if suspended members
+// disagree.  If its state may contradict answers that clients have got, it refuses and names a
+// position; pass that position as `discards_from` to give those answers up.  Requires: the client
+// knows the member `accepted`.
 ClientResult<MemberStatus> write_service_snapshot(ClusterClient& client,
                                                   std::optional<NodeId> accepted,
                                                   Duration timeout,

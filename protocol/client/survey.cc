@@ -95,8 +95,9 @@ void confirm_cut_off(ClusterClient& client, Survey& found, Duration patience) {
   if (!cut_off_among(answers).empty()) ask_coordinators_later(client, found, patience);
 }
 
-// A member that does not answer this client counts if the coordinator hears it.  The coordinator is
-// asked again, because that member may have just failed.
+// A member that does not answer this client still counts as voting if the coordinator hears it.  In
+// that case the coordinator is asked again a little later, because the member may have failed only
+// just now.
 void confirm_heard(ClusterClient& client, Survey& found, Duration patience) {
   const auto is_silent = [&](const LinkStatus& link) {
     return std::ranges::any_of(found.rows, [&](const Survey::Row& row) {
@@ -186,7 +187,8 @@ bool has_moving_backlog(const MemberStatus& before, const MemberStatus& after) {
   return std::ranges::any_of(after.links, [&](const LinkStatus& link) {
     const auto earlier = std::ranges::find(before.links, link.to, &LinkStatus::to);
     if (link.backlog_bytes == 0 || earlier == before.links.end()) return false;
-    // A backlog that has shrunk, but is young, may have been dropped with its connection.
+    // A smaller backlog shows progress only if it is still old.  A young one may be new, after the
+    // earlier backlog was dropped with its connection.
     return after.learned > before.learned ||
            (link.backlog_bytes < earlier->backlog_bytes && link.backlog_age > kStuckTime / 2);
   });
@@ -245,7 +247,8 @@ std::optional<MemberStatus> status_of_any(ClusterClient& client, const Address& 
   const Instant deadline = began + client.options().connect_deadline;
   const auto channel = dialer.open(at, urgent_hello_of(client.options(), NodeId{}), deadline);
   if (!channel) return std::nullopt;
-  // The answer takes a round trip, and the connection has taken at least two.
+  // The answer takes one round trip, and connecting has taken at least two, so the answer gets half
+  // of that time in addition.
   const Duration grace = (dialer.now() - began) / 2;
   const auto reply = exchange(
       **channel, {.id = 1, .body = StatusRequest{}}, dialer.now() + grace, deadline + grace);

@@ -35,7 +35,8 @@ struct Survey {
     // Unset if the member does not answer.
     std::optional<ClockReading> clock{};
     CoordinatorTrouble trouble = CoordinatorTrouble::kNone;
-    // The member's tunable of that name.  Set by survey_with_holds().
+    // The member's setting `entry_bytes_max`, the size limit for an entry.  Set by
+    // survey_with_holds().
     std::optional<std::size_t> entry_bytes_max{};
   };
 
@@ -49,7 +50,7 @@ struct Survey {
     std::uint32_t depth = 1;
     ClientResult<Branch> branch;
     std::uint64_t lag = 0;
-    // Empty if the listener does not tell it.
+    // The address at which the listener serves clients.  Empty if it has not announced one.
     std::string client_address{};
   };
 

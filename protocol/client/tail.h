@@ -31,7 +31,8 @@ class TailSource {
   // Returns the entries from `from` on that the machine has now, which may be none.
   ClientResult<Entries> read(Position from);
 
-  // Returns true if the last read() was given far more than the timeout, because its bytes moved.
+  // Returns true if the last read() took more than one and a half times the timeout, which happens
+  // when a page keeps arriving slowly.
   bool has_moved() const { return has_moved_; }
 
   // Call after a request to the chosen machine has failed.
@@ -39,8 +40,8 @@ class TailSource {
 
   void set_timeout(Duration timeout) { timeout_ = timeout; }
 
-  // Not empty while the best machine that was found is out of touch, so that it may lack
-  // acknowledged entries.
+  // A warning for the user that the machine may lack acknowledged entries.  It is empty unless even
+  // the best machine that was found is out of touch.
   const std::string& warning() const { return warning_; }
 
  private:

@@ -24,7 +24,8 @@ class WriteCall {
   // Route::target() (route.h).
   Duration patience(Instant now) const;
 
-  // An attempt goes on after that timeout while its bytes move, until the deadline of the call.
+  // An attempt outlasts patience() as long as bytes keep arriving from the member, but not beyond
+  // the deadline of the whole call.
   WaitExtension extension() const { return {route_.options().silence, deadline_}; }
 
   // Reports a failed attempt.  Returns the time of the next attempt, or the call's final error.
@@ -59,9 +60,10 @@ class QueryCall {
         deadline_(deadline),
         extension_{silence, deadline} {}
 
-  // The machine begins the query by `start_by`, or refuses it.  After half of that time it also
-  // gets a status request, whose id is the next after that of `request`.  If it answers that, the
-  // attempt lasts until the call's deadline.  The error kUnknown forbids further attempts.
+  // Sends the query, which the machine must begin by `start_by` or else refuse.  If no reply has
+  // come after half of that time, a status request with the id `request.id + 1` tests whether the
+  // machine is alive.  If the machine answers it, the attempt waits for the query until the
+  // deadline of the whole call.  After the error kUnknown, the caller must make no further attempt.
   ClientResult<Response> attempt(Channel& channel, Request request, Instant start_by);
 
   // True if the channel of the last attempt can take another request.

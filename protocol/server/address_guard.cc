@@ -46,9 +46,9 @@ std::vector<ListedMember> new_in(std::vector<ListedMember> goal, const MemberLis
 
 }  // namespace
 
-// Checks the addresses in one request.  Each round reads the present member list, and then calls
-// one machine after the other: first as a non-voter at its port for members, then as a client.  If
-// an address does not answer, a new round begins.
+// Checks the addresses in one request.  Each round reads the present member list, and then connects
+// to each new or moved machine in turn, twice: to its port for members, as a machine without a vote
+// would, and to its port for clients.  If an address does not answer, a new round begins.
 class AddressGuard::Check {
  public:
   Check(AddressGuard& guard, std::uint64_t number, Request request, Dispatcher::Reply reply)

@@ -45,7 +45,8 @@ std::string Admission::why_all_are_refused() const {
   return "";
 }
 
-// Refuses the changes that would have no effect, or cut off those who could take them back.
+// Refuses a change of roles or revocations if it could not be enforced, or if it would lock out the
+// clients or machines that could undo it.
 std::optional<Failed> Admission::refusal_of_change(const Request& request) const {
   using Purpose = RetentionRequest::Purpose;
   const auto* const body = std::get_if<RetentionRequest>(&request.body);
@@ -73,11 +74,13 @@ std::optional<Failed> Admission::refusal_of(const Request& request) const {
   const MemberListPtr& list = machine_.members.list();
   if (auto refusal = refusal_of_revoked(list, request)) return refusal;
   if (request.peer == nullptr || !role_for(request)) return std::nullopt;
-  // In clear text any client may remove all roles, since any client could also act as a member.
+  // On a machine without TLS, every client is allowed to remove all roles.  That gives nothing
+  // away, because without TLS any client could also pose as a member.
   if (machine_.callers == Callers::kAnonymous && removes_all_roles(request)) return std::nullopt;
   if (const std::string why = why_all_are_refused(); !why.empty()) {
-    // A member's certificate needs no role.  But it may be revoked, and so it gets no entries from
-    // a machine that cannot tell.
+    // A caller with a member's certificate (`request.client` is unset) needs no role, and normally
+    // passes.  But that certificate may have been revoked, so the caller is refused too if this
+    // machine has entries and does not know the present revocations.
     const bool is_doubted = is_in_doubt();
     if (request.client || (is_doubted && machine_.has_entries())) {
       return Failed{.kind = is_doubted ? ErrorKind::kNotReady : ErrorKind::kNotAllowed,

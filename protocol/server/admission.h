@@ -31,9 +31,11 @@ class Admission {
   struct Machine {
     const Members& members;
     Callers callers = Callers::kAnonymous;
-    // The [roles] of the machine's file.  They apply until the log has its first roles.
+    // The table [roles] of the machine's configuration file.  It applies until the coordinator has
+    // copied such a table into the log, which happens once (the log's "first roles").
     std::optional<Roles> first_roles = {};
-    // Returns false while the machine may have entries that are newer than its member list.
+    // Returns false while the machine's member list, which holds the roles and revocations, may be
+    // older than the entries that the machine has.
     std::function<bool()> knows_settings = [] { return true; };
     std::function<bool()> has_entries = [] { return true; };
     // Returns the key of the machine's own certificate, as in Peer::key.
@@ -47,7 +49,8 @@ class Admission {
   // Request::client, and may wrap `reply`, which the caller must then use for the response.
   std::optional<Failed> admit(Request& request, Reply& reply);
 
-  // Returns why the machine refuses every client that needs a role, with the next step, or "".
+  // Returns why the machine refuses every client that needs a role, and what the operator should
+  // do.  Returns "" if the machine does not refuse them all.
   std::string why_all_are_refused() const;
 
  private:

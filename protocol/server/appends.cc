@@ -13,7 +13,8 @@ namespace {
 
 // Refuses an append if an earlier attempt of it could be in the log unnoticed.  That attempt would
 // lie above the position `request.after`, so the table of idempotency keys must reach back that
-// far.  A key that is in the table settles the question, unless `is_key_in_use` for other bytes.
+// far.  The append also passes if its key is in the table, unless `is_key_in_use` says that the key
+// there belongs to a different entry.
 std::optional<Failed> refusal_of_after(const Node& node,
                                        const AppendRequest& request,
                                        bool is_key_in_use = false) {
@@ -53,7 +54,8 @@ std::optional<Failed> refusal_of_order(const Node& node,
   const StreamOrder& order = request.order;
   if (order == StreamOrder{}) return std::nullopt;
   const IdempotencyKey key = request.at(index).key;
-  // An election may replace an entry by a no-op, and keep those after it.
+  // An election may replace an entry by a no-op and keep those after it.  So a later entry of the
+  // stream can be in the log although this one is not, and then it is too late for this one.
   const KeyTable& keys = node.image().keys();
   const bool is_consecutive =
       key == IdempotencyKey{request.key.client, request.key.sequence + index};
@@ -93,7 +95,8 @@ Failed too_large(std::size_t bytes, std::size_t bytes_max) {
 Failed failure_in(const WriteResult& result) {
   const std::string why(failure_text(result.failure));
   const std::string where = " (position " + std::to_string(result.position.value) + ")";
-  // This error has no position, because a client would take that as a newer `after`, and try again.
+  // Failed::position stays unset in this error, because a client would take that position as a
+  // newer `after`, and try again.
   if (result.failure == Failure::kTooOld) {
     return {.kind = ErrorKind::kUnknown,
             .text = "outcome unknown: the append is too old to compare: " + why + where,
@@ -115,7 +118,9 @@ Failed failure_in(const WriteResult& result) {
 
 namespace {
 
-// Another entry may have taken the key after an earlier attempt of this one was forgotten.
+// Like failure_in(), but "key in use" becomes an unknown outcome if the append is too old to check.
+// An earlier attempt may then be in the log after all: its key may have been forgotten, and then
+// taken by another entry.
 Failed failure_of_attempt(const Node& node,
                           const AppendRequest& request,
                           const WriteResult& result) {

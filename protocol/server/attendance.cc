@@ -6,7 +6,7 @@
 namespace holdfast::protocol_server {
 namespace {
 
-// Responses carry whole milliseconds.
+// Rounds down to whole milliseconds, because a response cannot carry a finer time.
 Duration since(Instant then, Instant now) {
   return Duration::milliseconds((now - then).ns() / 1'000'000);
 }

@@ -25,8 +25,9 @@ class Attendance {
   // A reader counts as connected for as long as its connection or call keeps `peer` alive.
   void note_read(const std::shared_ptr<const Peer>& peer, Position from, Instant now);
 
-  // Call it periodically.  A machine that has been a member never counts as a listener.  It is
-  // known by its address or, because it may have moved since the last call, by its directory.
+  // Notes the listeners that now learn from this machine (`fed`).  Call it periodically.  A machine
+  // that has been a member is never remembered as a listener.  Such a machine is recognised by its
+  // address or, because it may have moved since the last call, by the id of its data directory.
   void note_listeners(const std::vector<Feeds::Fed>& fed,
                       const std::vector<ListedMember>& members,
                       Instant now);
@@ -51,7 +52,7 @@ class Attendance {
 
   // The order of this map differs from run to run, so reports are sorted.
   std::map<std::weak_ptr<const Peer>, Read, std::owner_less<>> readers_;
-  // At this size, the readers that have left are removed.
+  // When `readers_` reaches this size, the readers that have disconnected are removed from it.
   std::size_t sweep_size_ = 0;
   std::map<std::string, Listener> listeners_;
   std::set<std::string> members_;

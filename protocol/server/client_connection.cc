@@ -29,7 +29,8 @@ void ClientConnection::call(const std::string& address) {
       context_.limits,
       {.connected =
            [this] {
-             // Each step has the whole time, because all together take several round trips.
+             // The timeout starts again for the hello, because connecting and the hello together
+             // take several round trips.
              late_.set(context_.loop.now() + context_.call_deadline);
              connection_->send(std::make_shared<const std::string>(encode(context_.hello)));
            },

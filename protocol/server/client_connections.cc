@@ -16,13 +16,15 @@ namespace {
 // long time.  Up to this many such connections do not count towards `connections_max`.
 constexpr std::size_t kMemberConnectionsMax = 16;
 
-// Readers that search for a place, and commands that wait, neither read nor write, but may fill the
-// places of writers all the time.  For each of them an urgent client may borrow one of the places
-// above, up to this number.  A place is returned as soon as any client leaves.
+// Some clients have neither read nor written yet, such as readers that look for a machine, and
+// commands that wait.  They could occupy all connections that are kept for writers.  So for each
+// such client, one urgent client (hello.h) is allowed to use one of the extra connections for
+// members, up to this number.  The borrowing ends as soon as any client leaves.
 constexpr std::size_t kBorrowedConnectionsMax = 8;
 
-// A machine that lags far behind refuses a client's polls for new entries at most this often.
-// One error makes a reader look for another machine, and it may have to stay if there is none.
+// A machine that lags far behind refuses a client's polls for new entries at most this often.  One
+// error is enough to make the reader look for another machine.  If it finds none, it has to go on
+// reading here.
 constexpr Duration kPollRefusalInterval = Duration::seconds(1);
 
 // A connection gets at most about one kProgressFrame in this time.
@@ -106,7 +108,8 @@ class ClientConnections::Caller {
 
   bool wants_progress() const { return has_written_ && waiting_ > 0; }
 
-  // The report is left out behind a long queue, whose arrival shows the same to the client.
+  // Sends kProgressFrame, unless much data is already queued for the client.  The arrival of that
+  // data shows just as well that the member is alive.
   void report_progress() {
     next_report_ = port_.loop_.now() + kProgressInterval;
     if (connection_->queued_bytes() < kShortQueueBytes)

@@ -76,7 +76,7 @@ class ClientConnections {
   // The number of connections so far that were refused, for example because of an invalid hello.
   std::uint64_t refused() const { return refusals_.count(); }
 
-  // The machine's other ports share this budget.
+  // The memory budget for pages that wait to be sent.  The machine's other ports use the same one.
   const std::shared_ptr<PageBudget>& page_budget() const { return page_budget_; }
 
   // Closes all connections.  Responses that are produced later are discarded.
@@ -104,7 +104,8 @@ class ClientConnections {
   // Decides whether the connection with this number is accepted, given its hello.  If the result is
   // kWelcome, the connection is established.
   Verdict admit(std::uint64_t number, const std::optional<Hello>& hello);
-  // Returns by how many connections `connections_max` may be exceeded with this one.
+  // Returns how many connections beyond `connections_max` are allowed when `newcomer` asks to be
+  // admitted.
   std::size_t further_places_for(const Caller& newcomer) const;
   void drop(std::uint64_t number);
 

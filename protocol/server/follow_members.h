@@ -13,9 +13,10 @@ namespace holdfast::protocol_server {
 // which a log begins has none.
 std::vector<MemberAddress> listed_members(const Node& node);
 
-// Returns the oldest version of the members' protocol that `node` may speak now.  Release 0.4.0
-// cannot read format 5.  In a log that is not migrated yet it keeps no marks, so that an older copy
-// of a directory would go unnoticed.  An empty directory has yet to learn which log it is in.
+// Returns the oldest version of the protocol between members that `node` accepts now.  The version
+// of release 0.4.0 is accepted in two cases: the log has format 4, or the node's directory is still
+// empty and so the format is unknown.  That release cannot read format 5.  In a log below format 4
+// it keeps no marks (Metadata::marks), so an older copy of a member's directory would go unnoticed.
 std::uint16_t oldest_peer_version(const Node& node);
 
 // Makes `mesh`, which manages the connections between members, connect to the members in the node's

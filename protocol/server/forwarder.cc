@@ -26,7 +26,8 @@ constexpr int kCallingTimeouts = 3;
 // election without its help.
 constexpr int kHandOverTimeouts = 2;
 
-// The request that checks a listener's guess can use the id 0, because writes are numbered from 1.
+// A listener has to guess the coordinator.  The status request that checks the guess can use the id
+// 0, because writes are numbered from 1.
 constexpr std::uint64_t kGuessId = 0;
 
 Instant deadline_of(const Request& request, Instant now) {
@@ -188,8 +189,9 @@ void Forwarder::expire() {
   }
 }
 
-// The timeouts of the sent writes start again, because their clients get the report too, and would
-// send their entries a second time after an unknown outcome.
+// Called when the target reports progress.  The timeouts of the sent writes start again, as they do
+// at the clients, which get such reports too.  Otherwise the writes would end with an unknown
+// outcome, and the clients would send their entries a second time.
 void Forwarder::on_moved() {
   const Instant now = context_.loop.now();
   moved_at_ = heard_at_ = silent_since_ = now;
@@ -289,7 +291,8 @@ bool Forwarder::is_reached() {
     called_at_ = now;
     moved_at_.reset();
     guess_state_ = Guess::kUnchecked;
-    // A later call gets more time, since the link may have been too slow for the last one.
+    // Each further attempt to connect gets more time, up to twice as much, because the link may
+    // have been too slow for the last one.
     ClientConnection::Context context = context_;
     context.call_deadline =
         std::min(context_.call_deadline + (now - *calling_since_), context_.call_deadline * 2);
@@ -318,7 +321,8 @@ bool Forwarder::is_reached() {
                                  .moved = [this] { on_moved(); }});
   }
   if (!calling_since_ || now < *calling_since_ + patience) return false;
-  // The earlier calls may have failed for a reason that is gone, so a new call gets a moment.
+  // The earlier attempts to connect may have failed for a reason that is gone.  So an attempt that
+  // has just begun gets one heartbeat interval before the writes are refused.
   if (connection_ != nullptr && now < called_at_ + node_.options().heartbeat_interval) return false;
   const Failed refusal = not_coordinator(
       target_,
@@ -329,8 +333,8 @@ bool Forwarder::is_reached() {
   return false;
 }
 
-// A listener checks its guess before it sends a large entry, which another member than the
-// coordinator would refuse only after the whole entry has arrived.
+// Before a listener sends a large entry, it checks that the member it has guessed is really the
+// coordinator.  Any other member would refuse the entry only after all of it has arrived.
 bool Forwarder::may_send(const Write& write) {
   if (!listens() || guess_state_ == Guess::kConfirmed || !has_large_entry(write.request))
     return true;
@@ -354,9 +358,9 @@ void Forwarder::on_guess_answered(const Response& response) {
   advance();
 }
 
-// On a distant or busy link, finding and calling the coordinator takes most of the time of the
-// writes. They would expire as soon as they are sent, and their clients would send the entries
-// again.
+// Gives the waiting writes their full timeouts again.  On a distant or busy link, finding the
+// coordinator and connecting to it uses up most of their time.  They would expire as soon as they
+// are sent, and their clients would send the entries again.
 void Forwarder::restart_timeouts() {
   moved_at_ = context_.loop.now();
   for (auto& [number, write] : writes_)

@@ -124,7 +124,8 @@ class Forwarder {
   NodeId target_;
   // On a listener, the member that is presumed to be the coordinator.
   NodeId guess_;
-  // Whether the present connection was asked if it leads to the coordinator, and has not denied it.
+  // On a listener: whether the member on the present connection has been asked if it is the
+  // coordinator (kAsked), and has answered without denying it (kConfirmed).
   enum class Guess : std::uint8_t { kUnchecked, kAsked, kConfirmed };
   Guess guess_state_ = Guess::kUnchecked;
   std::unique_ptr<ClientConnection> connection_;

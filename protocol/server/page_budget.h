@@ -25,15 +25,16 @@ namespace holdfast::protocol_server {
 class PageBudget : public std::enable_shared_from_this<PageBudget> {
  public:
   static constexpr std::size_t kBytesDefault = 128 << 20;
-  // What an entry counts besides its bytes.
+  // Each entry counts against the budget with its size plus this many bytes.
   static constexpr std::size_t kEntryOverheadBytes = 48;
 
-  // A page counts until the last copy of its charge is destroyed, which may be after the budget.
+  // A page counts against the budget until the last copy of its Charge is destroyed.  A Charge is
+  // allowed to outlive the budget.
   using Charge = std::shared_ptr<const void>;
 
   struct Waiter {
     std::string connection;
-    // The wait ends without a call if this object is gone.
+    // If the object behind this pointer is destroyed, the wait ends and neither callback is called.
     std::weak_ptr<const void> reader;
     // Called from the loop when the read should be repeated.
     std::function<void()> resume;
@@ -45,8 +46,9 @@ class PageBudget : public std::enable_shared_from_this<PageBudget> {
   // `loop` must outlive the budget.  Pages exceed `bytes_max` by less than one entry.
   PageBudget(Loop& loop, std::size_t bytes_max);
 
-  // Shortens `page` to what the connection with this name may get now, and counts the rest.
-  // Returns nothing, and leaves the page as it is, if not even its first entry may be sent.
+  // Shortens `page` to the size that the connection with this name is allowed now, and charges the
+  // shortened page to the budget.  Returns nothing, and leaves the page as it is, if not even its
+  // first entry fits.
   std::optional<Charge> take(const std::string& connection, Entries& page);
 
   // Waits until take() would accept `page`.  The page itself is not kept.
@@ -70,7 +72,7 @@ class PageBudget : public std::enable_shared_from_this<PageBudget> {
   Loop& loop_;
   const std::size_t bytes_max_;
   std::size_t bytes_ = 0;
-  // Has only the connections that hold a page.
+  // The bytes charged to each connection.  A connection without an unsent page has no element.
   std::map<std::string, std::size_t> bytes_by_connection_;
   std::vector<Waiting> waiting_;
   Timer timer_;

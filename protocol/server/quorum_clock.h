@@ -1,8 +1,8 @@
 #pragma once
 
-// Reads the wall clocks of the other members, and computes the
-// timestamps for new log entries from them (docs/operate/retention.md, Clocks).  The timestamps go
-// to the Dispatcher, which starts clients' appends.
+// Reads the wall clocks of the other members, and computes the timestamps for new log entries from
+// them (docs/operate/retention.md, Clocks).  The timestamps go to the Dispatcher, which starts
+// clients' appends.
 //
 // Every member reads the clocks, and not only the coordinator.  This way a newly elected
 // coordinator already has readings.

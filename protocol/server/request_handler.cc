@@ -20,8 +20,8 @@ namespace {
 // A running backup keeps the positions that it has yet to copy from being truncated (a pin).  It
 // loses that protection if it stalls for this many election timeouts.
 constexpr std::int64_t kPinTimeouts = 60;
-// A change of settings may always let the stored member list grow to this many bytes, because such
-// a list fits into one message however the size limits are configured.
+// A change of settings is always allowed to make the stored member list this large, because such a
+// list fits into one message however the size limits are configured.
 constexpr std::size_t kListBytesAlways = 60 << 10;
 
 ErrorKind kind_of(ReadError::Kind kind) {
@@ -146,7 +146,7 @@ std::optional<Failed> take_over(Node& node) {
                         std::string(failure_text(failure))};
 }
 
-// Repeats a search that a truncation has overtaken, a limited number of times.
+// Calls `search`, and repeats it a limited number of times if the log was truncated under it.
 template <typename Search>
 auto despite_truncation(const Search& search) {
   constexpr int kAttempts = 8;
@@ -390,7 +390,8 @@ RequestHandler::Answer RequestHandler::answer(const ChangeMembersRequest& reques
   if (auto failed = refusal_by_list(node_.members().list(), starting.request))
     return std::move(*failed);
   const MemberList now = present_list();
-  // Every goal lacks an id that never was a member, so a mistyped removal would seem under way.
+  // The removal of an id that never was a member would look like part of any change under way,
+  // because every goal lacks that id.  This test keeps a mistyped id from passing for a repeat.
   const auto was_member = [&](NodeId id) {
     return now.find(id) || now.known.of(id) != Incarnation{};
   };
@@ -400,7 +401,8 @@ RequestHandler::Answer RequestHandler::answer(const ChangeMembersRequest& reques
       std::ranges::all_of(request.remove, was_member))
     return members();
   const bool finishes = request.purpose == ChangeMembersRequest::Purpose::kFinishUpgrade;
-  // A finish that is typed again has nothing to write, so an unfinished change is no obstacle.
+  // A repeated request to finish an upgrade has nothing to write, so it succeeds even while a
+  // change of the members is under way.
   if (finishes && !now.goal.empty() && progress_of(request, members()) == ChangeProgress::kDone)
     return members();
   auto goal = wanted_members(now, request, node_.change_waits_for());
@@ -632,7 +634,8 @@ RequestHandler::Answer RequestHandler::answer(const RetentionRequest& request,
   if (const Retention now = retention(); now.age_ms != kept.age_ms || now.bytes != kept.bytes) {
     return Failed{.kind = ErrorKind::kChangeRefused, .text = "the limits have just changed"};
   }
-  // The truncation would wait for a change that is being written, and then follow it in the log.
+  // The truncation is refused while new settings are being written.  It would wait for them, and
+  // then take effect although it was planned with the old ones.
   if (node_.is_changing_settings())
     return Failed{.kind = ErrorKind::kChangeRefused, .text = "the settings are just changing"};
   if (pinned() && *pinned() < report->keep_from)

@@ -94,8 +94,8 @@ class RequestHandler {
   // coordinator.
   bool refuses_appends(std::optional<std::uint64_t> wanted_bytes) const;
 
-  // The lowest position that a running backup has yet to copy.  Appends matter more than a backup,
-  // so there is none while the disk is low.
+  // The lowest position that a running backup has yet to copy.  Returns nullopt while disk space is
+  // low, because appends matter more than a backup.
   std::optional<Position> pinned() const;
 
   // From now on a program inside the member writes the log: `service`, or a StateMachine if that is

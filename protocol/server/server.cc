@@ -99,8 +99,8 @@ Duration Server::commit_waits() const {
   return node_.is_ready() ? host_.commit_waits() : Duration();
 }
 
-// Writes the [roles] of the file into the log, once in the life of that log.  Only the coordinator
-// succeeds.
+// Proposes to copy the table [roles] of the configuration file into the log.  That happens only
+// once for each log, and gives it its "first roles".  Only the coordinator's proposal succeeds.
 void Server::propose_first_roles() {
   const Members& members = node_.members();
   if (!first_roles_ || proposes_first_roles_ || !node_.is_ready() || !members.has_current_list() ||
@@ -123,7 +123,10 @@ void Server::propose_first_roles() {
   });
 }
 
-// The proposal may have failed in an election that the request for the settings has then won.
+// Wraps `reply`, so that a report of the settings becomes a temporary error while this coordinator
+// is still writing the first roles.  Such a report is possible although the roles were proposed
+// first: that proposal may have failed in an election, and this member may have become coordinator
+// before it handled the request for the settings.
 Server::Reply Server::with_first_roles(Reply reply) {
   return [this, reply = std::move(reply)](Response response) {
     const auto* const report = std::get_if<RetentionReport>(&response.body);
@@ -196,7 +199,8 @@ void Server::handle(Request request, Reply reply) {
     note_listeners();
     if (attendance_.forget(kick->address)) return reply({request.id, dispatcher_.branch()});
   }
-  // Otherwise a backup could lack the first roles, or `holdfast roles add` could replace them.
+  // The roles of the configuration file go into the log before any request for the settings is
+  // handled.  Otherwise a backup could lack them, or `holdfast roles add` could replace them.
   if (const auto* const asked = std::get_if<RetentionRequest>(&request.body)) {
     propose_first_roles();
     if (asked->purpose == RetentionRequest::Purpose::kShow)

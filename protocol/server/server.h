@@ -72,7 +72,8 @@ class Server {
   struct Settings {
     // The limits on requests.  The server sets `disk` itself, and adds the links to each status.
     Dispatcher::Limits limits = {};
-    // The roles with which the log begins, unless it has its first roles.
+    // The roles from the configuration file.  They are copied into the log, unless that has already
+    // been done once.
     std::optional<Roles> roles = {};
     Callers callers = Callers::kAnonymous;
     // The first message (the hello) and the limits of the connections on which this member acts as
@@ -163,7 +164,8 @@ class Server {
   const Host host_;
   // The value that was last given to Host::set_unfit.
   bool is_unfit_ = false;
-  // The [roles] of the file; reset if the log refuses them.
+  // The table [roles] of the configuration file, to be copied into the log.  Reset if the log
+  // refuses the table.
   std::optional<Roles> first_roles_;
   bool proposes_first_roles_ = false;
   Replicator* service_ = nullptr;

@@ -10,8 +10,9 @@
 namespace holdfast::protocol_server {
 namespace {
 
-// A machine that knows no coordinator may be the only one without the service, which the others
-// refuse.  Its error is temporary, so that the client goes on to them.
+// Returns the error of a machine that runs no service.  If the machine knows no coordinator, the
+// reason may be that all others run the service and refuse this machine.  The error is then a
+// temporary one, so that the client tries the others.
 Failed lacks_service(const Node& node) {
   return {.kind = node.coordinator() ? ErrorKind::kBadRequest : ErrorKind::kNotReady,
           .text = "nothing was done: the machine at " + node.options().client_address +
@@ -126,7 +127,8 @@ RequestHandler::Answer RequestHandler::answer(const QueryRequest& request, Insta
                         "; ask for less"};
 }
 
-// Dispatcher gives a watch to WaitingQueries if this machine has a service.
+// A watch gets here only on a machine without a service.  On any other, Dispatcher gives it to
+// WaitingQueries.
 RequestHandler::Answer RequestHandler::answer(const WatchRequest&, Instant) {
   return lacks_service(node_);
 }

@@ -17,9 +17,10 @@
 
 namespace holdfast::protocol_server {
 
-// An election may replace an append by a NOP and keep later ones, whose totals then include bytes
-// that the log never had.  This maps the last position of such NOPs to the position of the next
-// entry, and to the number of those bytes before that entry.
+// An election may replace appends by NOPs and keep later entries, whose running totals then include
+// bytes that the log never had.  This map has one element for each range of such NOPs.  The key is
+// the last position of the range.  The value is the position of the next entry, and the number of
+// bytes that the NOPs have replaced.
 using LostBytes = std::map<Position, std::pair<Position, std::uint64_t>>;
 
 struct LearnedLog {

@@ -8,7 +8,7 @@
 namespace holdfast::protocol_server {
 namespace {
 
-// Commands wait while a round runs, so it has at most this many questions.
+// The service applies no commands during a round, so a round asks at most this many questions.
 constexpr std::size_t kRoundQuestionsMax = 1024;
 // About what this class itself spends on one question of a round.
 constexpr Duration kQuestionCost = Duration::nanoseconds(300);
@@ -93,7 +93,8 @@ void WaitingQueries::end_round(const QueryRound& round) {
       if (round.position < watch.position) return std::nullopt;
       if (!answer.text) return answer.text.error();
       watch.is_confirmed |= watch.hash == answer.hash;
-      // The text is missing for a watch that came during the round.  It gets the next round.
+      // The service leaves the text out if all watches had this answer when the round began.  A
+      // watch that arrived during the round may need the text, and waits for the next round.
       if (watch.hash == answer.hash || *answer.text == nullptr) return std::nullopt;
       return Answered{round.position, **answer.text};
     });

@@ -53,14 +53,16 @@ class WaitingQueries {
     Position position;
     std::uint64_t hash = 0;
     Instant deadline;
-    // True once a state that is at least as recent has given the same answer.
+    // True once the service has given the client's answer again, from a state at `position` or
+    // later.
     bool is_confirmed = false;
   };
 
   struct Question {
     Payload text;
     std::vector<Watch> watches = {};
-    // The value of `changes_` at the start of its last round, or 0 if it has a new watch.
+    // The value of `changes_` when this question was last asked.  It is 0 if the question must be
+    // asked again even without a change, for example for a new watch.
     std::uint64_t asked_at = 0;
   };
 
@@ -84,7 +86,8 @@ class WaitingQueries {
   std::size_t size_ = 0;
   std::size_t question_bytes_ = 0;
   std::uint64_t changes_ = 1;
-  // The questions of the running round, and the one after which the next round begins.
+  // The questions of the running round, and the last question that was answered.  The next round
+  // continues after that question, so that all get their turn.
   std::vector<Question*> asked_;
   Payload last_asked_;
   bool is_round_planned_ = false;

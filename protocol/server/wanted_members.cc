@@ -69,7 +69,8 @@ Wanted with_address(std::vector<ListedMember> goal, const ListedClient& moved) {
   return goal;
 }
 
-// A member may take an address that another one gives up in the same step.
+// Returns the members with the new addresses from `request`.  A member is allowed to take an
+// address that another one gives up in the same request.
 Wanted with_addresses(const MemberList& now, const ChangeMembersRequest& request) {
   Wanted goal = now.members;
   for (ListedMember& member : *goal) {

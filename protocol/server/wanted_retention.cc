@@ -87,8 +87,9 @@ RoleTable allowed_by_both(RoleTable one, RoleTable other) {
   return both;
 }
 
-// Until this change a request needs the consent of the file and of the log, so no client gains a
-// right by it.
+// Copies the roles of the configuration file into the log, unless that has been done before.  Until
+// now a request had to be allowed both by the file and by any roles in the log.  So the log gets
+// only what both allow, and no client gains a right.
 std::string apply_first_roles(const RetentionRequest& request, MemberList& list) {
   Access& access = list.access;
   if (has_first_roles(access)) return "";

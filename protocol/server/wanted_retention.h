@@ -23,8 +23,9 @@ bool has_first_roles(const Access& access);
 std::string apply(const RetentionRequest& request, Retention& retention);
 
 // Like apply(), for all settings of `list`: also its roles and revocations, the owners of its
-// holds, and the authors. `now_ms` is the Unix time.  Requires: the body of `request` is a
-// RetentionRequest.  kSetRoles with `now_ms` proposes the first roles.
+// holds, and the record of who changed each setting.  `now_ms` is the Unix time.  A request
+// kSetRoles with RetentionRequest::now_ms set is a member's proposal to copy the [roles] of its
+// configuration file into the log.  Requires: the body of `request` is a RetentionRequest.
 std::optional<Failed> apply_settings(const Request& request,
                                      std::uint64_t now_ms,
                                      MemberList& list);

@@ -1,7 +1,9 @@
 #pragma once
 
-// One machine's digests of the commands that it has applied, which the checks in the log judge
-// (ADR 0030).  All positions are those that the service sees (Command::position).
+// Keeps digests of the commands that one machine has applied and of its answers, so that machines
+// can compare them (ADR 0030).  They compare at two kinds of log entries (records.h): at a *check*,
+// and at a *mark*, which begins a snapshot.  All positions are those that the service sees
+// (Command::position).
 
 #include <cstddef>
 #include <cstdint>
@@ -17,7 +19,8 @@
 
 namespace holdfast::protocol_service {
 
-// What a machine has at the position of a check or a mark.
+// A machine's digests at the position of a check or a mark.  Machines agree if their votes are
+// equal.
 struct ServiceVote {
   Position at = {};
   // The digests of the positions of all commands, and of their answers.
@@ -43,33 +46,37 @@ struct GivenAnswer {
 
 class Answers {
  public:
-  // Starts after the snapshot with this end.
+  // Resets the digests to those of a restored snapshot.  `end` is that snapshot's end record.
   void restore(const ServiceRecord& end);
 
-  // Call it for each command that is not skipped, and for each identity and resume.
+  // Call it for each command that is not skipped, and for each record of kind kIdentity or kResume.
   void add_position(Position position) { history_ = mix(history_, position.value); }
 
-  // Call it for each command after the first identity.  `hash` is given.hash().
+  // Call it for each command after the log's first kIdentity record.  `hash` is given.hash().
   void add_answer(GivenAnswer given, std::uint64_t hash);
 
-  // Takes the check at `position`.  If it records other answers for the same commands, returns the
-  // positions between which the first difference lies.  A check of other commands, as after a
-  // rescue, counts only if `has_skipped`.
+  // Handles the check at `position`, which records the digests on which a quorum agreed at the
+  // previous check.  If this machine gave other answers to the same commands, returns the positions
+  // between which the first difference lies.  If the check covers other commands than this machine
+  // has applied, as after a rescue, that counts as a difference only if this machine `has_skipped`
+  // a command.
   std::optional<Interval> pass_check(const ServiceRecord& check,
                                      Position position,
                                      bool has_skipped);
 
-  // Takes the mark at `position`.  Machines that restore its snapshot know no earlier check, so no
-  // machine votes on one afterwards.  A check that was on its way may still record it.
+  // Handles the mark at `position`, and returns this machine's digests there.  From now on check()
+  // reports no earlier check, because a machine that restores this snapshot could not vote on one.
+  // A check record that was already being appended can still refer to the earlier check.
   ServiceVote pass_mark(Position position);
 
-  // Goes on as if this machine had given the answers that `end` records.  `own` is from its mark.
+  // Continues as if this machine had given the answers that the snapshot's `end` record sums up.
+  // `own` is the result of pass_mark() for that snapshot.
   void adopt(const ServiceRecord& end, const ServiceVote& own);
 
   // The digests at the last check after the last mark.  Its position is 0 if there is none.
   ServiceVote check() const { return check_.at > mark_ ? check_ : ServiceVote{}; }
 
-  // The positions from the last agreement up to `last`.
+  // The positions up to `last` whose answers are not yet known to agree with the other machines.
   Interval unagreed_upto(Position last) const { return {agreed_, last}; }
 
   bool has_unrecorded() const { return last_command_ > agreed_; }
@@ -78,14 +85,16 @@ class Answers {
 
   std::uint64_t history() const { return history_; }
 
-  // Returns a line for each command since the last agreement, as far as they are kept.
+  // Returns one line of text for each command whose answer is not yet known to agree with the other
+  // machines.  Commands beyond a limit on memory are missing.
   std::string trail() const;
 
  private:
   void agree_upto(Position position);
 
   std::uint64_t history_ = 0;
-  // A sum, so that adopt() can replace its first part.
+  // The digest of all answers.  It is a sum of hashes, so that adopt() can replace the share of the
+  // answers before a snapshot and keep that of the later ones.
   std::uint64_t answers_ = 0;
   ServiceVote check_;
   Position mark_;

@@ -13,7 +13,8 @@
 
 namespace holdfast::protocol_service {
 
-// The answer is not wanted if it has the hash `known`.
+// One question of a round.  `known` is the hash of the answer that its clients already have.  If
+// the new answer has the same hash, its text is not returned.
 struct RoundQuestion {
   Payload text;
   std::optional<std::uint64_t> known;
@@ -22,13 +23,14 @@ struct RoundQuestion {
 struct QueryRound {
   struct Answer {
     std::uint64_t hash = 0;
-    // Null if the answer is the known one.
+    // Null if the answer has the hash RoundQuestion::known.
     tl::expected<Payload, Failed> text = {};
   };
 
   // The position of the last command that the answers include.
   Position position = {};
-  // The answers to the first questions.  The others are left out if these take much memory.
+  // The answers, in the order of the questions.  The round ends early if the answers take much
+  // memory, so there may be fewer answers than questions.
   std::vector<Answer> answers = {};
   // The index of a question whose query() has crashed or is stuck.  There are no answers then.
   std::optional<std::size_t> fatal = {};

@@ -15,7 +15,9 @@ using StoredKind = ServiceRecord::Kind;
 // does, so a client's text entry is never taken for one of them.
 constexpr std::string_view kServiceMagic = "\x89hfs";
 
-// These bytes stand in the place of the kind.  The last two precede an origin and another kind.
+// An entry normally has its kind as its tag.  The first two of these further tags stand for an end
+// and a command that have additional fields.  The last two begin an entry that a restore has moved,
+// and are followed by its original position and then its real tag.
 constexpr std::uint8_t kCheckedEnd = 9;
 constexpr std::uint8_t kCommandWithCaller = 10;
 constexpr std::uint8_t kMoved = 11;
@@ -27,7 +29,8 @@ std::uint8_t tag_of(const ServiceRecord& record) {
   return static_cast<std::uint8_t>(record.kind);
 }
 
-// Reads the fields that follow `tag`.  Returns false if bytes must not follow them.
+// Reads the fields that follow `tag`.  Returns true if this kind of record goes on with
+// ServiceRecord::bytes, and false if the entry must end here.
 bool read_fields(std::uint8_t tag, FieldReader& in, ServiceRecord& record) {
   if (record.kind == StoredKind::kCommand) {
     record.key = {in.number(), in.number()};

@@ -32,25 +32,28 @@ struct ServiceRecord {
   };
 
   Kind kind = Kind::kForeign;
-  // The command, the piece, or the service's name.  After decoding, it refers to the entry.
+  // The command, the piece of a snapshot, or the service's name.  After decoding, this view points
+  // into the decoded entry.
   std::string_view bytes = {};
 
   // For kCommand, like the fields of SubmitRequest (protocol/client/messages.h).
   IdempotencyKey key = {};
   std::optional<Position> after = {};
 
-  // For kEnd: the position of its mark, the size and the checksum of all pieces, and the digest of
-  // the positions of all commands before the mark.  For kCheck, `mark` is the previous check, on
-  // which a quorum has agreed, or 0.  `history` and `answers` are then the digests at that check.
+  // For kEnd, which completes a snapshot: `mark` is the position of the snapshot's kMark, `size`
+  // and `checksum` cover all its pieces, and `history` is a digest of the positions of all commands
+  // before the mark.  For kCheck: `mark` is the position of the previous check, on which a quorum
+  // has agreed, or 0.  `history` and `answers` are then the digests at that check.
   Position mark = {};
   std::uint64_t size = 0;
   std::uint64_t checksum = 0;
   std::uint64_t history = 0;
 
-  // For kIdentity and kEnd.  An end has version 0, and no further fields, if no identity precedes
-  // its mark.
+  // For kIdentity and kEnd: the version of the service.  If no kIdentity precedes a snapshot, its
+  // kEnd has version 0 and lacks the next three fields.
   std::uint32_t version = 0;
-  // The digest of all answers, a hash of the saved values or 0, and the time of the last kResume.
+  // For kEnd: the digest of all answers, a hash of the values that save() wrote (or 0), and the
+  // time of the last kResume.
   std::uint64_t answers = 0;
   std::uint64_t state = 0;
   std::uint64_t resumed_ms = 0;
@@ -67,10 +70,11 @@ struct ServiceRecord {
 Payload encode_service_record(const ServiceRecord& record);
 ServiceRecord decode_service_record(std::string_view entry);
 
-// Numbers have seven bits in each byte, the lowest first.
+// Appends `number` to `out`, with seven bits in each byte and the lowest bits first.
 void put_varint(std::uint64_t number, std::string& out);
 
-// Returns nullopt if the number is too long, or `next_byte()` returns nullopt.
+// Reads a number that put_varint() has written.  Returns nullopt if the number is too long, or if
+// `next_byte()` returns nullopt.
 template <typename NextByte>
 std::optional<std::uint64_t> take_varint(const NextByte& next_byte) {
   std::uint64_t number = 0;
@@ -92,7 +96,7 @@ class FieldReader {
   std::uint8_t byte();
   std::uint64_t number(std::uint64_t max = ~std::uint64_t{0});
   std::uint32_t version();
-  // Takes a number, and as many bytes.
+  // Takes a length, and then that many bytes.
   std::string_view text();
 
   std::string_view rest() const { return rest_; }

@@ -19,7 +19,7 @@ constexpr std::uint64_t kStoredOverheadBytes = 32;
 constexpr std::size_t kLinesPerSecondMax = 100;
 constexpr std::size_t kLineBytesMax = 2000;
 
-// What a job has made of its commands.
+// The results of applying one batch of commands on the worker.
 struct AppliedBatch {
   struct One {
     GivenAnswer given;
@@ -167,7 +167,7 @@ void Replicator::follow(Follower::Batch batch) {
   apply(std::move(commands), batch.next);
 }
 
-// Takes an entry that is no command.  Returns false if a search for a snapshot has begun.
+// Handles an entry that is not a command.  Returns false if it has started a search for a snapshot.
 bool Replicator::take_record(const ServiceRecord& record, const Entry& entry) {
   const Position origin = record.origin.value_or(entry.position);
   if (completes_snapshot(record, entry.position)) return take_end(record);
@@ -194,8 +194,10 @@ bool Replicator::take_record(const ServiceRecord& record, const Entry& entry) {
   return true;
 }
 
-// The state is restored from the snapshot if it has other commands, which a rescue or a skip
-// causes, or if its answers or values differ.
+// Handles the end record of a complete snapshot, and compares the snapshot with this machine's
+// state at its mark.  They differ if they are based on different commands (after a rescue or a
+// skipped command), or have different answers or saved values.  This machine then starts to restore
+// the snapshot, and the result is false.
 bool Replicator::take_end(const ServiceRecord& end) {
   const ServiceVote own = unfinished_->vote;
   const bool has_same_commands = end.history == own.history;
@@ -214,7 +216,8 @@ bool Replicator::take_end(const ServiceRecord& end) {
   return true;
 }
 
-// Takes the name and the version of an identity, or of the end of a snapshot.
+// Adopts the service's name and version from a kIdentity record, or from the end of a snapshot.
+// Stops the member if this program has another name or lacks that version.
 void Replicator::take_identity(const ServiceRecord& record, Position position) {
   if (record.bytes != info_.name) refuse_name(record.bytes, "the log belongs to");
   if (record.version > info_.newest) {
@@ -228,8 +231,8 @@ void Replicator::take_identity(const ServiceRecord& record, Position position) {
   context_.version = std::max(context_.version, record.version);
 }
 
-// A flag also covers the later copies of its command, until a snapshot above that command has
-// decided.
+// Returns true if a flag --skip names `command`.  Such a flag also covers later commands with the
+// same bytes.  It has no effect once there is a snapshot above the position that it names.
 bool Replicator::is_skipped(const ServiceRecord& command, Position origin) {
   const auto covers = [&](const CommandSkip& skip) {
     return (origin == skip.position || (skipped_ && origin > skip.position)) &&
@@ -380,8 +383,9 @@ void Replicator::search(const Follower::Batch& batch) {
   searched_ = batch.next;
 }
 
-// A machine that lags cannot know whether the log has a later version.  So it fails only when it
-// has read up to a barrier.
+// Stops the member if the log's version of the service is older than this program supports.  A
+// lagging machine cannot know whether the version is raised further on in the log.  So it stops
+// only after it has read up to a read barrier, which covers everything chosen so far.
 void Replicator::fail_if_too_old() {
   while (is_searching_ && has_passed_over_ && context_.version < info_.oldest) {
     if (barrier_ && *barrier_ < searched_) {
@@ -397,8 +401,9 @@ void Replicator::fail_if_too_old() {
   }
 }
 
-// Returns true if the restored state saves the values that the snapshot has.  A class without
-// `info` may change save() during an upgrade, so it is not asked.
+// Returns true if calling save() on the restored state gives the same values as the snapshot has.
+// The test is skipped for a class without `info`, because such a class has no versions, and its
+// save() may have changed in an upgrade.
 bool Replicator::saves_as(const ServiceRecord& end) {
   return !has_info_ || end.state == 0 ||
          end.state == *work(ServiceCall::kSave, [](ServiceWorkspace& workspace) {

@@ -1,9 +1,10 @@
 #pragma once
 
-// Runs a service (service_class.h) on a member or listener: applies the commands of the log, finds
-// and restores a snapshot after a truncation, and at the coordinator ticks, writes snapshots and
-// truncates.  The members compare their answers and states.  ADR 0025 and ADR 0030 have the design,
-// and say why it is safe.
+// Runs a service (service_class.h) on a member or listener.  Every machine applies the commands of
+// the log, and restores a snapshot if the commands that it needs are truncated.  The coordinator
+// also calls the service's tick(), writes snapshots and truncates the log.  The members compare
+// their answers and states.  records.h lists the kinds of entries, such as *mark*, *check* and
+// *identity*. ADR 0025 and ADR 0030 have the design, and say why it is safe.
 //
 // A restore may have moved entries to higher positions.  Commands, checks and the fields of records
 // go by the *origin* of an entry, which is the position that it had at first.
@@ -34,7 +35,8 @@ namespace holdfast::protocol_service {
 
 inline constexpr std::size_t kPieceBytesMax = 512 << 10;
 
-// Names a command that stops every member: its position, and the hash of its bytes.
+// Names a command that the operator wants skipped because applying it stops every member: its
+// position, and the hash of its bytes.
 struct CommandSkip {
   Position position;
   std::uint64_t hash = 0;
@@ -62,21 +64,24 @@ struct ReplicatorSettings {
   // If false, only calls of compact() and tick() start that work.
   bool is_automatic = true;
   std::vector<CommandSkip> skips = {};
-  // The shortest time between two checks.
+  // The shortest time between two checks, the log entries at which members compare their answers.
   Duration compare_interval = Duration::seconds(1);
-  // A longer time without a working service is an outage.  Reports go out eight times as often.
+  // If the service does not work for longer than this, that counts as an outage.  Members send each
+  // other eight reports (reports.h) within this time.
   Duration outage = Duration::seconds(2);
   // Reads a steady clock on the worker's thread.  Without it, calls of the service take no time.
   std::function<Instant()> worker_clock = [] { return Instant(); };
-  // The version of commands before the first identity.  Only the model checker changes it.
+  // The version with which commands are applied until the log names one (kIdentity).  Only the
+  // model checker changes it.
   std::uint32_t first_version = 1;
-  // Why report() has failed in an earlier process.  Unless this is empty, report() is not called.
+  // Why the service's report(), which supplies its metrics, has failed in an earlier process.
+  // Unless this is empty, report() is not called.
   std::string report_failure = {};
   // Stores `report_failure` for the next process.
   std::function<void(const std::string&)> keep_report_failure = [](const std::string&) {};
 };
 
-// Call the functions that may wait on a fiber of the member.
+// Any function of this class that can wait must be called on a fiber of the member.
 class Replicator final : public StateMachine {
  public:
   // What the member's server adds (Server::serve()).
@@ -110,8 +115,9 @@ class Replicator final : public StateMachine {
     std::optional<Failed> refusal = {};
   };
 
-  // Appends a command, and waits until it is applied.  If an earlier attempt is under way here,
-  // or has timed out and is not applied yet, it waits for that one instead.
+  // Appends a command, and waits until it is applied.  If an earlier attempt of the same command is
+  // under way on this member, or has timed out and is not applied yet, the call waits for that
+  // attempt instead.
   Submitted submit(Log::Writer& writer,
                    const ServiceRecord& command,
                    EntryTime time,
@@ -129,7 +135,7 @@ class Replicator final : public StateMachine {
   std::optional<Failed> refusal_of_waiting() const;
 
   // Does what `request` says, or returns the reason why it is not done by the deadline.  Requires:
-  // this member coordinates, unless the request accepts its state.
+  // this member is the coordinator, unless the request's purpose is kAccept.
   std::optional<Failed> administer(const ServiceRequest& request, Instant deadline);
 
   // May be called outside a step of the node.
@@ -159,8 +165,9 @@ class Replicator final : public StateMachine {
   // suspended.
   bool is_unfit() const;
 
-  // Call this in a step of the node if the running call has got this signal, and cannot go on.  A
-  // query is then answered, so that its client does not take it to another member.
+  // Call this, in a step of the node, if the running call into the service has crashed with
+  // `signal`.  If that call is a query, its client gets an error, so that it does not try the same
+  // query on another member.
   void on_crash(const std::string& signal);
 
   // Tells an operator what holds the service back, or returns "".
@@ -176,7 +183,8 @@ class Replicator final : public StateMachine {
   struct Snapshot {
     Position mark = {};
     PieceSum sum = {};
-    // What this machine had at the mark.  The context is unset before the first identity.
+    // This machine's digests, count of command bytes and context at the snapshot's mark.  The
+    // context is unset if the log had not named the service yet (kIdentity).
     ServiceVote vote = {};
     std::uint64_t command_bytes = 0;
     std::optional<ServiceContext> context = {};
@@ -197,10 +205,12 @@ class Replicator final : public StateMachine {
   // An operator's request for a snapshot whose mark lies above `after`.
   struct WantedSnapshot {
     Position after;
-    // If true, it needs no votes of suspended members.
+    // True if the operator has declared this member's state right.  The snapshot is then written
+    // even if suspended members disagree.
     bool is_accepted = false;
     Instant until;
-    // If this is first_unagreed(), an accepted snapshot needs no votes at all.
+    // ServiceRequest::discards_from.  If it equals first_unagreed(), an accepted snapshot needs the
+    // agreement of no other member.
     std::optional<Position> discards_from = {};
   };
 
@@ -220,7 +230,8 @@ class Replicator final : public StateMachine {
   // This member's failed attempts since the latest whole snapshot.
   struct FailedSnapshots {
     std::int64_t count = 0;
-    // The room that the last one lacked in all, or else why it failed.
+    // If the last attempt failed for lack of disk space, `needed_bytes` is the total space that it
+    // needed.  Otherwise `why` has the reason.
     std::uint64_t needed_bytes = 0;
     std::string why = {};
     bool lacks_votes = false;
@@ -383,61 +394,67 @@ class Replicator final : public StateMachine {
   Position ready_after_;
   // Set while a batch of the log is being applied.
   std::optional<Instant> applying_since_;
-  // This process has logged the lines of the commands below this position, or is to leave them out.
+  // Lines from Command::log() are dropped for commands below this position, because those commands
+  // have been applied before or were already in the log when this process started.
   Position logged_upto_;
   // The number of lines that the service has logged in the second that ends at `lines_until_`.
   std::size_t lines_ = 0;
   Instant lines_until_;
   std::shared_ptr<const Applying> applying_;
-  // The size of the commands since this machine's start.
+  // The total size of the commands that this process has applied.  It decides when a snapshot is
+  // due.
   std::uint64_t command_bytes_ = 0;
   std::size_t sessions_ = 0;
   // The latest whole snapshot, and the one whose end has not come yet.
   Snapshot snapshot_;
   std::optional<Snapshot> unfinished_;
-  // When this machine last saw any coordinator work on a snapshot that has no end.
+  // When this machine last saw an attempt at a snapshot, by any coordinator, that has not been
+  // completed.  The pause before the next attempt counts from this time.
   std::optional<Instant> attempted_at_;
   FailedSnapshots failed_;
   // True while this machine looks for a snapshot, and applies nothing.  It has found none below
   // `searched_`.
   bool is_searching_ = false;
   Position searched_;
-  // True if the search has passed over a version that the program no longer supports.
+  // True if this machine has left out commands or a snapshot because their version is older than
+  // the program supports.
   bool has_passed_over_ = false;
-  // The end of the log at some time after that.
+  // The result of a read barrier after `has_passed_over_` was set.  See fail_if_too_old().
   std::optional<Position> barrier_;
   // The position of the service's very first entry, if a restore has moved it.
   Position first_;
   // Includes every plain entry that this machine has read, and that is not truncated.
   std::optional<Interval> plain_;
 
-  // The name in the log, which is empty before the first identity.
+  // The service's name according to the log.  It is empty before the first kIdentity record.
   std::string log_name_;
   ServiceContext context_;
-  // The position of the last identity that followed commands.  A snapshot is due after it.
+  // The position of the last kIdentity record, as written when the version is raised, unless that
+  // record began a new log.  A snapshot is due after it.
   Position raised_at_;
   Answers answers_;
   ServiceReports reports_;
-  // Where this machine's answers first differ, and the last command that it has skipped.  A
-  // snapshot above them ends both.
+  // The positions between which this machine's answers first differ from the others', and the last
+  // command that it has skipped.  Either suspends the service, until there is a snapshot above it.
   std::optional<Interval> differs_;
   std::optional<Position> skipped_;
-  // The check at which this machine last saw a differing vote, and whether no vote had a quorum.
+  // The position of the last check at which another member's digests differed from this machine's,
+  // and whether the members now disagree so much that no digests have a quorum.
   Position disputed_;
   bool is_split_ = false;
   // The answers that wait to be written to answers.txt.
   std::string unwritten_trail_;
   Instant next_check_;
-  // The time of the log at which the service last worked, and the number of outages before that
-  // time for which this member has yet to append a resume.
+  // The log's time at which the service was last known to work, and the number of earlier outages
+  // that this member has yet to record in the log (kResume).
   std::uint64_t worked_ms_ = 0;
   std::uint64_t outages_ = 0;
   ServiceMetrics metrics_;
   // Why report() is no longer called, or empty.
   std::string report_failure_ = settings_.report_failure;
 
-  // For each call of submit() that waits, applied_ at its start; and the results that they may
-  // want.
+  // `waiting_since_` has, for each waiting call of submit(), the value of `applied_` when it began.
+  // `results_` keeps the results of the commands from the lowest of these positions on.
   std::multiset<Position> waiting_since_;
   std::map<Position, CommandResult> results_;
   // The open attempts and the late commands, by their client and sequence number.

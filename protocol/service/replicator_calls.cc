@@ -71,8 +71,9 @@ std::optional<Position> Replicator::late_copy_of(const ServiceRecord& command) c
   return late->second.position;
 }
 
-// A repeat shares an attempt that is still open.  Otherwise, clients whose timeout is shorter than
-// the queue of appends would make that queue ever longer.
+// If an earlier attempt of the same command is still in progress, the repeat waits for its result
+// instead of appending again.  Otherwise, clients that time out while their appends are queued
+// would make that queue ever longer.
 Replicator::Submitted Replicator::submit(Log::Writer& writer,
                                          const ServiceRecord& command,
                                          EntryTime time,
@@ -85,7 +86,8 @@ Replicator::Submitted Replicator::submit(Log::Writer& writer,
     const std::shared_ptr<const OpenAttempt> first = found->second;
     if (!advanced_.await_until(deadline, [&] { return first->ended.has_value(); }))
       return refused("an earlier attempt is still being written; retry");
-    // A result other than an answer depends on `after`.
+    // An answer holds for the repeat too.  Any other result depends on `after`, so it is shared
+    // only if both attempts have the same `after`.
     const std::optional<CommandResult>& result = first->ended->result;
     if (result && first->hash == hash &&
         (result->kind == CommandResult::Kind::kAnswered || first->after == command.after))
@@ -177,7 +179,8 @@ Replicator::QueryResult Replicator::ask(const ServiceCallPtr& call, const std::s
   });
 }
 
-// A query that is refused must never run later, because the client takes it to another member.
+// Runs the query if the worker can begin it by `deadline`.  A query that is refused must never run
+// later, because the client then sends it to another member.
 Replicator::QueryResult Replicator::ask_by(Instant deadline, const std::string& question) {
   Scheduler& scheduler = host_.scheduler();
   const auto busy = [] {
@@ -250,8 +253,9 @@ QueryRound Replicator::ask_round(std::vector<RoundQuestion> questions) {
     answered_.notify_all();
   });
   const auto has_ended = [&] { return result->has_value() || crashed_ == call; };
-  // One question gets at most half of `stuck_after`.  Later this machine stops being ready, which
-  // would send the client of that question to another machine.
+  // The round is given up if one question takes half of `stuck_after`, at the latest.  After all of
+  // that time this machine would stop being ready, and the client would take the same question to
+  // another machine.
   for (std::optional<std::size_t> reached; !has_ended(); reached = call->reached()) {
     const Instant until = host_.scheduler().now() + settings_.stuck_after / 4;
     if (!answered_.await_until(until, has_ended) && reached && reached == call->reached()) break;
@@ -272,8 +276,9 @@ void Replicator::report_metrics() {
   }
 }
 
-// All machines reach the same state, so a report() that fails in it would hit them all, and again
-// after each start.  A metric must not cost the service.
+// Stops calling the service's report(), which supplies its metrics, after it has failed.  All
+// machines reach the same state, so the failure would otherwise hit all of them, and again after
+// each start.  Metrics are not worth an outage of the service.
 void Replicator::turn_reports_off(const std::string& why) {
   constexpr std::size_t kReasonBytesMax = 200;
   if (!report_failure_.empty()) return;

@@ -63,7 +63,7 @@ void Replicator::lead() {
     if (is_snapshot_due() && surroundings_.time() && !write_snapshot())
       attempted_at_ = scheduler.now();
     // The log is truncated even without a new snapshot, because an earlier coordinator may not have
-    // done so, or a reader may have released positions that it kept from being truncated.
+    // done so, or a reader may since have moved or removed its hold (its claim against truncation).
     truncate();
   }
 }
@@ -222,8 +222,9 @@ bool Replicator::write_snapshot() {
   return true;
 }
 
-// Waits until a quorum has the same answers and state at the mark.  An accepted member needs less:
-// that only suspended members contradict it, because those answer no client.
+// Waits until a quorum has the same answers and state at the snapshot's mark.  If the operator has
+// declared this member's state right (is_accepted()), less is needed: it is enough that all who
+// disagree are suspended, because those answer no client.
 std::optional<Replicator::Setback> Replicator::await_votes(const Snapshot& snapshot) {
   using Result = ServiceReports::Result;
   const bool is_lost = host_.log().reader().beginning() > needs_from();
@@ -284,7 +285,8 @@ void Replicator::note_setback(const Setback& setback, const Saved& saved) {
        {"next", remedy + "the log grows until a later attempt succeeds"}});
 }
 
-// A member that does not report its room counts as having enough.
+// Fails unless a quorum of members has `bytes` of free disk space.  A member without a recent
+// report counts as having enough.
 std::optional<Replicator::Setback> Replicator::lack_of_room_at_quorum(std::uint64_t bytes) const {
   const ServiceReports::Voters all = voters();
   std::vector<NodeId> lacking;

@@ -90,12 +90,15 @@ void Replicator::refuse_name(std::string_view name, std::string_view whose) {
   fail(why, next);
 }
 
-// A new log takes no commands before its identity, so that all have the version that it names.
+// A new log takes no commands until it has a kIdentity record, so that every command is applied
+// with a version that the log names.
 bool Replicator::awaits_identity() const {
   return settings_.is_automatic && is_new_log();
 }
 
-// A log with commands goes on at their version, because raising it ends the way back.
+// Appends the log's first kIdentity record, once a quorum runs this service.  A new log gets the
+// newest version that all these members support.  A log that already has commands keeps their
+// version, because a higher one would rule out going back to the older program.
 void Replicator::append_identity() {
   if (has_identity()) return;
   const ServiceReports::Voters all = voters();
@@ -155,8 +158,10 @@ void Replicator::note_difference(Interval positions, std::string_view from) {
   write_trail();
 }
 
-// Every member keeps its answers when it sees another vote, so that two files can be compared.  It
-// copies them at once, because the next report replaces the vote, and the next check drops them.
+// If `report` has other digests than this member for the same check, saves this member's recent
+// answers for the file answers.txt.  Every member does so, so that an operator can compare their
+// files.  The answers are copied at once, because the next report replaces the differing digests,
+// and the next check drops the answers.
 void Replicator::note_dispute(const ServiceReport& report) {
   const ServiceVote own = answers_.check();
   if (differs_ || report.standing != Standing::kAgrees) return;
@@ -165,7 +170,8 @@ void Replicator::note_dispute(const ServiceReport& report) {
     unwritten_trail_ = answers_.trail();
 }
 
-// The file only helps to find the cause, so an error is no reason to stop.
+// Writes the saved answers to answers.txt.  The file only helps an operator to find out why members
+// differ, so an error is ignored.
 void Replicator::write_trail() {
   if (std::string trail = std::exchange(unwritten_trail_, {}); !trail.empty())
     maybe(host_.files().write("answers.txt", std::move(trail)).has_value());
@@ -189,7 +195,8 @@ void Replicator::note_votes() {
   }
   if (votes == Votes::kOutvoted && may_lead())
     return note_difference(answers_.unagreed_upto(own.at), "a quorum");
-  // A vote may have arrived before this member had its own.
+  // The stored reports are compared again, because one may have arrived before this member reached
+  // the same check.
   for (const NodeId id : voters().members.members) {
     if (const ServiceReport* const report = reports_.of(id, host_.scheduler().now()))
       note_dispute(*report);
@@ -211,7 +218,8 @@ void Replicator::append_check() {
 
 // --- outages
 
-// Outages are measured by the log's time, as leases are.  So a clock that jumps ahead is one too.
+// Outages are measured in the log's time, by which a service also lets its leases expire.  So a
+// clock that jumps ahead counts as an outage too.
 bool Replicator::follows_outage(EntryTime time) const {
   return time.ms > worked_ms_ + static_cast<std::uint64_t>(settings_.outage.ns() / 1'000'000);
 }
@@ -236,7 +244,8 @@ bool Replicator::is_open(EntryTime time) const {
   if (!settings_.is_automatic) return true;
   if (!may_lead() || is_suspended() || awaits_identity() || context_.version < info_.oldest)
     return false;
-  // A request that has waited has an early time, but the log raises that to its last entry's.
+  // A request that has waited carries an old time, but the log would raise its timestamp to that of
+  // the last entry.  So the test for an outage uses the present time.
   if (const std::optional<EntryTime> now = surroundings_.time(); now && now->ms > time.ms)
     time = *now;
   return !has_identity() || (outages_ == 0 && !follows_outage(time));

@@ -37,7 +37,8 @@ Journal::Fields Replicator::command_of(const ServiceCallPtr& call) const {
           {"skip", skip.text()}};
 }
 
-// A machine that lacks memory must not skip the command, because others may have answered it.
+// Returns what the operator should do after `call` has failed.  After a lack of memory it does not
+// suggest --skip, because other machines may have applied the command and answered it.
 std::string Replicator::advice_for(const ServiceCallPtr& call, const std::string& why) const {
   if (why.ends_with("bad_alloc")) return "give this machine more memory, and start it again";
   if (call != nullptr && call->name() == ServiceCall::kReport)

@@ -68,10 +68,12 @@ ServiceReports::Result ServiceReports::count(const Voters& voters,
     if (report == nullptr) continue;
     ServiceVote vote = report->*which;
     if (mine.state == 0 || vote.state == 0) vote.state = mine.state;
-    // A report from another position says nothing: its standing may change before this one.
+    // A member that reports another position is not counted yet, because it may still skip a
+    // command or turn out to differ before it reaches this one.
     is_awaited |= vote.at != mine.at;
     if (vote.at != mine.at) continue;
-    // The command that a member has skipped may lie above the check.
+    // At a check, a member that has skipped a command counts neither for nor against, because that
+    // command may lie above the check.
     if (which == &ServiceReport::check && report->standing == ServiceReport::Standing::kSkipped)
       continue;
     const bool has_vote = report->standing == own.standing;

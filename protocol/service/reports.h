@@ -34,7 +34,7 @@ struct ServiceReport {
   ServiceVote mark = {};
   // The latest time of the log at which the service is known to have worked, or 0.
   std::uint64_t worked_ms = 0;
-  // The bytes that its disk has free above the reserve.
+  // The free bytes on the member's disk, beyond those that it keeps in reserve.
   std::uint64_t room = 0;
 
   bool operator==(const ServiceReport&) const = default;
@@ -45,7 +45,7 @@ std::optional<ServiceReport> decode_report(std::string_view bytes);
 
 class ServiceReports {
  public:
-  // A member counts as absent if its last report is older.
+  // A member counts as absent if its last report is older than this.
   static constexpr Duration kFresh = Duration::seconds(3);
 
   enum class Result : std::uint8_t {
@@ -71,14 +71,15 @@ class ServiceReports {
   std::vector<NodeId> failing(const Voters& voters,
                               const std::function<bool(const ServiceReport&)>& test) const;
 
-  // Compares `own.*which` with the votes of the others.  A `state` of 0 equals any
-  // other.  A member that has skipped a command needs the votes of all members.
+  // Compares this member's vote `own.*which` (its check or its mark) with the votes of the others.
+  // A ServiceVote::state of 0 matches any state.  If this member has skipped a command, all members
+  // must agree with it, and not only a quorum.
   Result count(const Voters& voters,
                const ServiceReport& own,
                ServiceVote ServiceReport::*which) const;
 
-  // True if a quorum is there, with this member, and all others whose mark is not `own` are
-  // suspended.
+  // True if this member and those with a recent report form a quorum, and every one of them whose
+  // vote at the mark differs from `own` is suspended.
   bool is_unopposed(const Voters& voters, const ServiceVote& own) const;
 
  private:

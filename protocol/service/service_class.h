@@ -54,7 +54,7 @@ struct Command {
   std::uint64_t position = 0;
   // The log's Unix time in milliseconds.  It is equal on all machines, and never falls.
   std::uint64_t time_ms = 0;
-  // True if tick() submitted the command, which no client can pretend.
+  // True if tick() submitted the command.  A client cannot fake this.
   bool is_from_tick = false;
   // The version of the service by which the command must be applied.  It comes from the log.
   std::uint32_t version = 1;
@@ -101,8 +101,8 @@ class Leader {
 
 // Machines may differ in these settings.
 struct ServiceOptions {
-  // A snapshot is due when the commands since the last one have this size, and also the size of
-  // that snapshot.
+  // A snapshot is due when the commands since the last snapshot add up to at least this many bytes,
+  // and to at least the size of that snapshot.
   std::uint64_t snapshot_after_bytes = 16 << 20;
   // The pause between two calls of tick().
   Duration tick_interval = Duration::milliseconds(100);
@@ -127,7 +127,7 @@ struct ServiceType {
   std::function<std::unique_ptr<ServiceObject>()> make;
   bool has_tick = false;
   ServiceInfo info = {.name = "service"};
-  // True if the class has an `info` of its own, and report().
+  // Whether the class declares its own `info`, and whether it has a function report().
   bool has_info = false;
   bool has_report = false;
 };
@@ -170,7 +170,8 @@ class ServiceObjectOf final : public ServiceObject {
  public:
   // Any public member of that name counts, so that a wrong signature fails to compile.
   static constexpr bool kHasTick = requires { &T::tick; };
-  // Classes that are older than report() may have another member of that name.
+  // Unlike for tick(), the signature must match, because a class that does not know this hook may
+  // have an unrelated member named `report`.
   static constexpr bool kHasReport = requires(const T& service, ServiceMetrics& metrics) {
     &T::report;
     service.report(metrics);

@@ -23,7 +23,8 @@ namespace holdfast::protocol_service {
 template <typename T = void>
 using StateResult = tl::expected<T, std::string>;
 
-// What the log says about the commands that follow, in its identities and resumes.
+// The values of Command::version and Command::resumed_ms for the commands that follow.  They come
+// from the log's kIdentity and kResume records.
 struct ServiceContext {
   std::uint32_t version = 1;
   std::uint64_t resumed_ms = 0;

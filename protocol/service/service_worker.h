@@ -21,7 +21,7 @@
 
 namespace holdfast::protocol_service {
 
-// Everything that only jobs may touch.
+// The data that belongs to the worker's jobs.  No other code is allowed to touch it.
 struct ServiceWorkspace {
   ServiceState state;
   // The snapshot that is being appended, and the one that is being collected from the log.
@@ -50,7 +50,8 @@ class ServiceCall {
 
   std::string_view name() const { return name_; }
 
-  // Only the first call of start() or withdraw() returns true.
+  // The worker calls start() to run the job, and the caller withdraw() to cancel it.  Only the
+  // first of these calls returns true, so a withdrawn job never runs.
   bool start() { return leave_queue(Stage::kRunning); }
 
   bool withdraw() { return leave_queue(Stage::kOver); }
@@ -130,7 +131,7 @@ class ServiceWorker {
     return calls_.empty() ? nullptr : calls_.front();
   }
 
-  // Requires: the jobs run at once.
+  // Requires: the worker has no queue, so that jobs run on the calling fiber.
   const ServiceWorkspace& workspace() const {
     HOLDFAST_REQUIRE(queue_ == nullptr);
     return *workspace_;

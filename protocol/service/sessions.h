@@ -27,8 +27,9 @@ struct CommandResult {
   Payload answer = {};
 };
 
-// The oldest sessions expire while one of these is exceeded.  They decide which commands are
-// applied, so they are part of the format: only tests may change them, and on all machines alike.
+// The oldest sessions expire while one of these limits is exceeded.  The limits decide which
+// commands are applied, so they are part of the log's format.  Only tests are allowed to change
+// them, and must do so on all machines alike.
 struct SessionLimits {
   std::size_t sessions = 65'536;
   std::uint64_t answer_bytes = 64 << 20;

@@ -39,7 +39,8 @@ class Spool {
     Files* files = nullptr;
     std::string folder = {};
     std::uint64_t memory_bytes = 0;
-    // A spool that gets more than this closes its file, and only goes on counting their size.
+    // If the pieces exceed this size, the spool fails and closes its file.  It still adds up the
+    // sizes of further pieces, so that the caller learns how much space was needed.
     std::uint64_t bytes_max = std::numeric_limits<std::uint64_t>::max();
   };
 
@@ -80,8 +81,9 @@ class Spool {
 // Cuts what a service saves into pieces of `piece_bytes`.
 class SpoolSink final : public Sink {
  public:
-  // Pieces begin with `first_bytes`, and double now and then up to `bytes_max`.  So a test can cut
-  // a small state into many pieces, and still write a large one in time.
+  // The first pieces have the size `first_bytes`, and that size doubles now and then up to
+  // `bytes_max`.  So a test can cut a small state into many pieces, and still write a large state
+  // in time.
   SpoolSink(Spool& spool, std::size_t first_bytes, std::size_t bytes_max);
 
   // Adds the last, shorter piece.

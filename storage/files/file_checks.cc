@@ -58,7 +58,8 @@ std::optional<std::array<std::uint64_t, 3>> parse_footer(std::string_view footer
     starts.at(i) = *offset;
     starts.at(i + 1) = *offset + *size + kBlockTrailerBytes;
   }
-  // A set high bit in the last number makes a zero of the padding a part of that number.
+  // If damage sets the high bit of the last varint's last byte, the varint swallows a zero of the
+  // padding and keeps its value.  So a varint that ends with a zero byte is rejected.
   const bool is_shortest = *(places.data() - 1) != 0;
   if (starts.back() != at || !is_shortest || !all_zeros(places)) return std::nullopt;
   return starts;
@@ -130,7 +131,8 @@ Status scan_log_file(leveldb::Env& env, const std::string& name, LogScan& scan) 
   if (!status.ok() || !scan.damage || scan.damage->intact_behind) return status;
   std::uint64_t written = 0;
   status = env.GetFileSize(name + std::string(kWrittenEnding), &written);
-  // An Env other than FileEnv has no sectors, and does not know that name.
+  // Only FileEnv knows which sectors were written (kWrittenEnding in file_env.h).  With any other
+  // Env, nothing more can be learned about the damage.
   if (status.IsNotFound()) return Status::OK();
   const std::uint64_t offset = scan.damage->offset;
   std::unique_ptr<leveldb::RandomAccessFile> file;

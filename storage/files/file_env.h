@@ -36,8 +36,9 @@ namespace holdfast::storage {
 // The default number of zero bytes that are appended ahead of a write-ahead log at a time.
 inline constexpr std::size_t kLogZeros = 256 << 10;
 
-// LevelDB's Env has no call that could ask for the stamps of sectors.  So GetFileSize() of a log's
-// path with this ending gives written_log_bytes() (log_sectors.h), or 0 for a log without sectors.
+// LevelDB's Env has no call that asks how far a write-ahead log's sectors have been written.  So
+// GetFileSize() answers that if it gets the log's path with this ending added.  The result is
+// written_log_bytes() (log_sectors.h), or 0 for a log that does not use the sector format.
 inline constexpr std::string_view kWrittenEnding = ".written";
 
 // Each FileEnv serves a single database.

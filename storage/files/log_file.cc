@@ -20,7 +20,8 @@ static_assert(kLogBlockBytes - kHeaderBytes <= 0xffff);
 
 enum class RecordType : std::uint8_t { kFull = 1, kFirst = 2, kMiddle = 3, kLast = 4 };
 
-// Table k has the checksum of one byte that k zeros follow, so that eight bytes take one step.
+// Table k holds, for each byte, the CRC of that byte followed by k zero bytes.  With eight such
+// tables, the CRC advances by eight bytes in one step.
 using CrcTables = std::array<std::array<std::uint32_t, 256>, 8>;
 
 constexpr std::uint32_t next_bit(std::uint32_t crc) {
@@ -265,12 +266,15 @@ bool all_zeros(std::string_view bytes) {
 bool is_whole_but_wrong(std::string_view block, std::uint64_t offset, std::uint64_t written) {
   const std::size_t at = offset % kLogBlockBytes;
   if (offset + kHeaderBytes > written || !has_header(block, at) || intact(block, at)) return false;
-  // With a wrong length, the record seems to reach into sectors that are not its own.
+  // A flipped bit in the length is tested first.  It can make the record seem to reach into
+  // unwritten sectors, and so pass for an unfinished write below.
   if (has_flipped_length(block, at)) return true;
   const std::size_t bytes = kHeaderBytes + header_at(block, at).length;
   if (at + bytes <= kLogBlockBytes && offset + bytes > written) return false;
-  // An earlier write may have ended before the header or before the data.  Its last sector has a
-  // stamp too, and zeros from there on if the next write of that sector is lost.
+  // A sector can count as written and still lack its part of this record.  An earlier write may
+  // have ended in that sector, just before the record's header or data, and the crash may have lost
+  // the next write of the sector.  The sector then has zeros from that point on.  Such a record
+  // counts as damaged only if one flipped bit outside those zeros explains its checksum.
   for (const std::size_t start : {std::size_t{0}, kHeaderBytes}) {
     const std::size_t rest = kSectorData - (offset + start) % kSectorData;
     if (start == bytes || rest == kSectorData || !all_zeros(block.substr(at + start, rest)))

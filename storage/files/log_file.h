@@ -66,7 +66,8 @@ class LogScanner {
   LogScan result() const;
 
  private:
-  // Returns the place in `block` from which an intact batch would be behind the damage, if any.
+  // Scans the records of `block`, which begins at the file offset `base`.  If it finds damage, it
+  // returns the offset in `block` from which to search for an intact batch behind that damage.
   std::size_t walk(std::string_view block, std::size_t base);
 
   OnBatch on_batch_;
@@ -100,9 +101,9 @@ static_assert(last_block_start(kLogBlockBytes + 1) == kLogBlockBytes);
 
 bool all_zeros(std::string_view bytes);
 
-// Reads the intact batches of a file, also behind damage.  It goes on behind a damaged record by
-// that record's length, or else at the next block.  It does not search for a record, because an
-// entry of a user may look like one.
+// Reads the intact batches of a file, including those behind damage.  After a damaged record it
+// continues where that record's length points, or else at the next block.  It does not search byte
+// by byte for the next record, because a user's entry may contain bytes that look like one.
 class BatchReader {
  public:
   // Gets the data of a batch, and whether bytes between it and the batch before were left out.
@@ -162,7 +163,7 @@ void put_string(std::string_view bytes, std::string& out);
 // In tables and MANIFESTs, each key is followed by its sequence number and its kind.
 inline constexpr std::size_t kKeySuffixBytes = 8;
 
-// Includes both ends.
+// A range of keys that includes both `first` and `last`.
 struct KeyRange {
   std::string first;
   std::string last;
@@ -180,7 +181,7 @@ struct Manifest {
 
   void apply(std::string_view edit);
 
-  // Returns an edit that makes this object of an empty one.
+  // Returns one edit that, applied to an empty Manifest, reproduces this one.
   std::string as_edit() const;
 };
 

@@ -3,8 +3,8 @@
 // The file SYNCED says how much of the write-ahead logs is durable.  Without it, damage at the end
 // of a log looks like a write that a crash left unfinished (docs/internals/storage.md, Opening).
 //
-// The file is overwritten after each sync of a log, and is not synced with it.  So it never claims
-// an unfinished write, and it is exact unless the power has failed.  Each opening of a database
+// The file is overwritten after each sync of a log, but is not synced itself.  So it never claims
+// more than is durable, and it is exact unless the power has failed.  Each opening of a database
 // makes all its logs obsolete.  What the file says of an obsolete log is ignored.
 
 #include <array>
@@ -23,7 +23,7 @@ inline constexpr const char* kSyncedName = "SYNCED";
 struct Synced {
   struct Log {
     std::uint64_t number = 0;
-    // As LevelDB counts them, without the stamps of sectors.
+    // The durable length as LevelDB sees it, without the tags on the sectors (log_sectors.h).
     std::uint64_t bytes = 0;
   };
 

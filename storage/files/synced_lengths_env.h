@@ -1,8 +1,9 @@
 #pragma once
 
 // A LevelDB Env (its interface to the file system) that remembers how much of the MANIFEST and of
-// each write-ahead log is durable.  With that, a scrub can verify these files while they grow.
-// It also follows the edits of the MANIFEST, so that it knows the files in use if that is damaged.
+// each write-ahead log is durable.  With that, a scrub (the background check for damage) can verify
+// these files while they grow.  It also follows the edits written to the MANIFEST, so that it knows
+// the files in use even if the MANIFEST on the disk gets damaged.
 
 #include <cstddef>
 #include <cstdint>
@@ -26,7 +27,7 @@ class SyncedLengthsEnv final : public leveldb::EnvWrapper {
     // The path of the newest MANIFEST.
     std::string manifest;
     std::uint64_t manifest_bytes = 0;
-    // By path.
+    // The durable length of each write-ahead log, by its path.
     std::map<std::string, std::uint64_t> logs;
   };
 

@@ -48,7 +48,7 @@ bool take_snappy_element(std::string_view& bytes, std::string& out) {
     distance += (tag >> 5) << 8;
   }
   if (distance == 0 || distance > out.size()) return false;
-  // A copy may overlap its own output.
+  // The bytes are copied one by one, because the source may overlap the bytes being added.
   for (; length > 0; --length)
     out += out[out.size() - distance];
   return true;
@@ -94,8 +94,8 @@ bool TableBlock::unpack() {
   return true;
 }
 
-// An entry has three sizes, the end of its key, and its value.  The key begins with bytes of the
-// key before.
+// An entry of a block begins with three sizes: of the prefix that its key shares with the previous
+// key, of the rest of its key, and of its value.  The rest of the key and the value follow.
 bool TableBlock::advance() {
   if (rest_.empty()) {
     was_whole_ = is_unpacked_;

@@ -70,7 +70,8 @@ bool TableScan::take_index(std::string bytes, std::uint64_t size) {
   return index.was_whole();
 }
 
-// A block ends where the next bytes are the checksum of all bytes since its start.
+// Finds the blocks without the table's index.  A block ends where the next bytes are the checksum
+// of all bytes since its start.
 void TableScan::find_blocks() {
   places_.clear();
   Crc crc;

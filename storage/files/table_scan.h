@@ -1,7 +1,7 @@
 #pragma once
 
-// Reads the intact blocks of a LevelDB table, and says which keys the others may hold.  It keeps
-// one block and the table's index in memory.
+// Reads the intact blocks of a LevelDB table, and says which keys the damaged blocks may hold.  It
+// keeps one block and the table's index in memory.
 
 #include <cstdint>
 #include <memory>
@@ -61,7 +61,7 @@ class TableScan {
  private:
   struct Place {
     std::uint64_t offset = 0;
-    // Without the trailer.
+    // The size of the block without its trailer (kBlockTrailerBytes).
     std::uint64_t size = 0;
     // No key of the block is higher.
     std::string limit;
@@ -76,7 +76,7 @@ class TableScan {
   const KeyRange keys_;
   std::unique_ptr<leveldb::RandomAccessFile> file_;
   std::vector<Place> places_;
-  // The number of places that have been opened.
+  // The number of blocks in `places_` that have been opened.
   std::size_t opened_ = 0;
   std::unique_ptr<TableBlock> block_;
   KeyVersion version_;

@@ -1,6 +1,7 @@
 #pragma once
 
-// A file of LevelDB that reports its length and its two ends after each successful sync.
+// Wraps a file that LevelDB writes.  After each successful sync it reports the file's length, and
+// its first and last bytes.
 
 #include <algorithm>
 #include <cstddef>
@@ -33,7 +34,7 @@ struct Written {
 
 class WatchedFile final : public leveldb::WritableFile {
  public:
-  // Gets what is durable.  Its result is that of the sync.
+  // Called after each successful sync with what is now durable.  Sync() returns its result.
   using OnSynced = std::function<leveldb::Status(const Written&)>;
 
   // Takes ownership of `file`, which must be empty.  All bytes are also appended to `copy`, unless

@@ -10,14 +10,15 @@
 namespace holdfast::storage {
 
 struct DamagedSurvivor {
-  // Its metadata has the cluster 0 if none is left.
+  // If no metadata record is left, the cluster id in Survivor::metadata is 0.
   Survivor survivor;
   // The positions up to the survivor's end that may be chosen, and have no trusted value here.
   IntervalSet unknown;
 };
 
-// Reads all records once.  The directory counts as that of a voter only if its state is known, and
-// then Metadata::lost has the unknown positions.
+// Reads all records once.  The directory counts as that of a voting member only if Salvage::state()
+// is known; its Metadata::lost is then set to the `unknown` positions.  Otherwise it counts as
+// recovering.
 StoreResult<DamagedSurvivor> survey_damaged(const Salvage& salvage, std::string name);
 
 }  // namespace holdfast::storage

@@ -9,8 +9,9 @@ constexpr std::size_t kCopiedBytes = 1 << 20;
 // This is roughly what a record needs besides its value.
 constexpr std::size_t kCopiedRecordBytes = 64;
 
-// Older metadata may lack a promise, or say that a joining machine has not voted yet.  So only what
-// never changes is kept.
+// Returns the metadata for a member that does not know its last state.  `left`, the newest metadata
+// that survived, may be outdated: it may lack a promise, or say that a joining machine has not
+// voted yet.  So only the fields that cannot mislead are kept.
 Metadata metadata_without_state(const std::optional<Metadata>& left) {
   Metadata metadata;
   metadata.promised = Metadata::kPromiseOfRebuilt;
@@ -25,9 +26,10 @@ Metadata metadata_without_state(const std::optional<Metadata>& left) {
 StoreResult<Rebuilt> rebuild(const Remains& remains, ReplicaStore& target) {
   const KnownState* const state = remains.state;
   Metadata metadata = state != nullptr ? state->metadata : metadata_without_state(remains.metadata);
-  // The new store has runs and lost positions from its first batch on.  Raising the format changes
-  // no promise, vote or list.  A vote is kept only because the state is exact, and that needs no
-  // counts in the metadata.
+  // The new store needs format 4 from its first batch on, for records with several entries (runs)
+  // and for Metadata::lost.  Raising the format is safe, because it changes no promise, vote or
+  // member list.  The member keeps its vote only because `state` is exact, which does not depend on
+  // the counts in the metadata.
   if (metadata.stored_format() < kFormat4) metadata.confirmed_format = kFormat4;
   Rebuilt rebuilt{.lost = state != nullptr ? state->chosen() : IntervalSet(),
                   .keeps_state = state != nullptr};
@@ -62,7 +64,7 @@ bool is_repaired(const Metadata& metadata) {
   if (metadata.status == Status::kVoting) return true;
   if (metadata.cluster != 0 && metadata.member == NodeId{}) return true;
   if (!metadata.list) return false;
-  // A machine that is no member has no vote to recover.
+  // A machine that is not a member has no right to vote that it would have to recover.
   const ListedMember* const seat = metadata.list->find(metadata.member);
   return seat == nullptr ||
          (metadata.status != Status::kEmpty && metadata.incarnation < seat->first_life);

@@ -18,7 +18,7 @@ struct Remains {
   // The newest metadata and the highest `begin` that are left.  Unused if there is a state.
   std::optional<Metadata> metadata{};
   Begin begin{};
-  // As Salvage::records() returns them.
+  // The intact records, as Salvage::records() returns them.
   SurvivorRecords& records;
 };
 
@@ -31,8 +31,8 @@ struct Rebuilt {
   bool keeps_state = false;
 };
 
-// Gives `target` format 4 or later.  Requires: it is open and empty.  After an error it is
-// incomplete.
+// Copies `remains` into `target`, which gets format 4 or later.  After an error the copy is
+// incomplete.  Requires: `target` is open and empty.
 StoreResult<Rebuilt> rebuild(const Remains& remains, ReplicaStore& target);
 
 // Returns true if a directory with this metadata has nothing left to fetch or to recover.

@@ -48,7 +48,8 @@ bool RepairingStore::close(const std::optional<StoreError>& failure) {
   if (was_open && is_damage) maybe(note_damage(env_.get(), path_, failure->text));
   const bool lacks_files = was_open && !store_->look_at_files(Look::kThorough);
   const bool is_noted = was_open && noted_damage(env_.get(), path_);
-  // A log may be damaged or gone, while LevelDB still has its records in memory.
+  // A write-ahead log may be damaged or gone while LevelDB still has its records in memory.
+  // Writing them into a table saves them.
   if (is_noted || is_damage || lacks_files) maybe(store_->flush().has_value());
   store_->close();
   return is_noted;
@@ -95,7 +96,8 @@ StoreResult<Restored> RepairingStore::open_or_rebuild() {
   });
 }
 
-// A finding that a wrong clock has dated in the future would stay recent until then.
+// Corrects the findings of damage that a wrong clock has dated in the future.  They would otherwise
+// count as recent until that date.
 void RepairingStore::correct_times() {
   const std::uint64_t now = wall_ms();
   if (std::ranges::none_of(findings_, [now](const auto& each) { return each.at_ms > now; })) return;
@@ -148,7 +150,8 @@ StoreResult<Rebuilt> RepairingStore::copy(const Salvage& salvage, const std::str
     return rebuild({salvage.state(), salvage.metadata(), salvage.begin(), *records}, *target);
   });
   if (!rebuilt) return rebuilt;
-  // Otherwise the opening of the copy would need more space, when there is no way back.
+  // The copy is flushed into tables now, while the original still exists.  Otherwise its first
+  // opening would do that, and could run out of space when there is no way back.
   if (auto flushed = target->flush(); !flushed) return tl::unexpected(flushed.error());
   target->close();
   findings_.push_back({wall_ms(), opening_.finding});
@@ -160,7 +163,8 @@ StoreResult<Rebuilt> RepairingStore::copy(const Salvage& salvage, const std::str
 StoreResult<void> RepairingStore::refuse_loss(const Salvage& salvage,
                                               const Rebuilt& rebuilt,
                                               const StoreError& damage) const {
-  // A passing error of the device must not cost a vote, because it may strike several members.
+  // A temporary error of the device must not make the member give up its vote, because the same
+  // error may strike several members at once.
   const bool has_failed = salvage.failed_reads() > 0 || damage.kind == StoreError::Kind::kIo;
   if (rebuilt.keeps_state ? salvage.failed_reads() > kFailedReadsMax : has_failed) {
     return not_rebuilt(StoreError::Kind::kIo, damage.text, "the device refuses to read the files");
@@ -183,7 +187,8 @@ void RepairingStore::end_repair_if_due(const Metadata& metadata) {
   remove_damaged();
 }
 
-// After an error that may pass, the next write tries again.
+// Removes the damaged original of a rebuilt store.  After an error that may be temporary, the next
+// write tries again.
 void RepairingStore::remove_damaged() {
   const int error = replacement_.remove_damaged();
   is_removal_due_ = error == EIO || error == ENOSPC || error == EMFILE || error == ENFILE;

@@ -34,7 +34,7 @@ class RepairingStore final : public ReplicaStore {
   struct Opening {
     // The damage, or "".
     std::string finding;
-    // False if an earlier process has found it.
+    // True if this process has found the damage, and false if an earlier one has.
     bool is_new = false;
     std::optional<Rebuilt> rebuilt{};
   };
@@ -61,10 +61,10 @@ class RepairingStore final : public ReplicaStore {
   // See LevelDbStore::look_at_files().  A running member calls this once a second.
   StoreResult<void> look_at_files() { return store_->look_at_files(Look::kQuick); }
 
-  // Looks at the files, closes the database and writes the file STATE.  If the look finds damage,
-  // or `failure`, for which the member has stopped, is damage, that is noted for the next start.
-  // Returns true if the store was open and such a note exists.  Requires: no other call runs or
-  // follows.
+  // Checks that the files are still in place, closes the database and writes the file STATE.
+  // `failure` is the error for which the member has stopped, if any.  If that error or the check
+  // shows damage, the damage is noted for the next start (damage_note.h).  Returns true if the
+  // store was open and such a note exists.  Requires: no other call runs or follows.
   bool close(const std::optional<StoreError>& failure = std::nullopt);
 
   // These three require that open() has returned.  See LevelDbStore::notes().

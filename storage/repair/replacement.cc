@@ -40,9 +40,10 @@ int Replacement::remove(const std::string& directory) {
   return error == 0 ? files_.sync_directory(parent_directory(directory)) : error;
 }
 
-// A program that does not repair may have started between the two renames, made an empty store,
-// recovered and voted.  So a store at `path_` always outranks the copy.  prepare() removes
-// `log.damaged` before the copy begins, so the copy is complete if that directory exists.
+// Finishes a replacement if the copy is complete, and otherwise removes the copy.  The copy is
+// complete if `log.damaged` exists, because prepare() removes that directory before the copy
+// begins.  Even a complete copy is dropped if a store exists at `path_`: a program that does not
+// repair may have started between the two renames, made an empty store there, recovered and voted.
 StoreResult<void> Replacement::resume() {
   if (!has_damaged()) return result_of(remove_new());
   // A process that was killed may have left a rename that is not durable yet.

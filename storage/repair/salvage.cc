@@ -78,7 +78,9 @@ class Salvage::Records final : public SurvivorRecords {
       }
       learned_below_ = salvage_.spans_.mark_beside(version.sequence);
       if (is_hidden(merge_.key())) return true;
-      // Only the lowest run can hold truncated votes that a mark has passed over.
+      // A mark (learned_mark.h) may cover truncated votes that were never chosen.  Only the lowest
+      // record can still hold such votes, and only if it is a run of several entries.  So
+      // `firm_mark_` is not applied to that record, unless the member's state is known.
       const bool is_lowest = !std::exchange(has_lower_record_, true);
       if (state_ != nullptr || !is_lowest || !record_.is_run())
         learned_below_ = std::max(learned_below_, salvage_.firm_mark_);
@@ -90,11 +92,14 @@ class Salvage::Records final : public SurvivorRecords {
 
   void take(Action& action) {
     const Position at = action.position;
-    // A run that has been dissolved comes after the records that replace it.
+    // Damage can expose an old run (a record with several entries) that was since split into single
+    // records.  A run has the key of its last position, so it is read after those records, and the
+    // positions that they have supplied are skipped.
     if (at < from_) return;
     from_ = at.next();
     action.learned |= !record_.mark.alone && action.value && at < learned_below_;
-    // A write that has failed may be on the disk, but is not in the state.
+    // A write that has failed may have reached the disk all the same.  So if the member's state is
+    // known, only the positions that it lists as learned are taken from the disk.
     const bool is_in_state = state_ == nullptr || (state_->learned.contains(at) && action.value &&
                                                    !action.value->tombstone);
     if (is_in_state) ahead_ = std::move(action);
@@ -162,12 +167,13 @@ void Salvage::take_state() {
   end_ = std::max(state.learned.last(), state.metadata.lost.last());
   if (!state.unlearned.empty()) end_ = std::max(end_, {state.unlearned.back().position});
   if (begin_.position > Position{0}) end_ = std::max(end_, {begin_.position.previous()});
-  // The state says which positions are learned, so it serves as the last mark.
+  // The state says which positions are learned.  So if the write-ahead logs are intact, it serves
+  // as a mark (learned_mark.h) that covers every position.
   if (check_logs(env_, path_, *state_file_)) firm_mark_ = Position::max();
 }
 
-// Returns nullopt if the MANIFEST may have lost an edit that matters.  LevelDB removes files after
-// such an edit, so one of the files that the rest names is then missing.
+// Returns nullopt if the MANIFEST may have lost an edit that matters.  Such a loss can be detected:
+// LevelDB removes files after such an edit, so the earlier edits name a file that is missing.
 std::optional<Manifest> Salvage::read_manifest() {
   std::string name;
   LogScan scan;
@@ -209,7 +215,9 @@ void Salvage::survey_table(std::uint64_t number,
   if (table.versions > 0) tables_.push_back(std::move(table));
 }
 
-// A mark in a log is firm if the logs have every sequence number from their start up to it.
+// Reads the write-ahead logs.  A mark (learned_mark.h) in them counts towards `firm_mark_` only if
+// no write is missing between the start of the oldest log and that mark, which LevelDB's sequence
+// numbers show.
 void Salvage::survey_logs(const std::vector<std::uint64_t>& numbers, std::uint64_t oldest) {
   std::optional<std::uint64_t> expected;
   bool is_firm = true;
@@ -256,11 +264,13 @@ bool Salvage::read_log(std::uint64_t number, const BatchReader::OnBatch& on_batc
   return is_whole && reader.end_of_batches() >= read_synced(env_, path_).bytes_of(number);
 }
 
-// Takes what holds whether or not a newer version replaces this one.  Returns the version's mark.
+// Notes the facts in one write of a key that stay true even if a newer write has replaced it, such
+// as how far the log reaches.  Returns the mark (learned_mark.h) that the write carries.
 Position Salvage::survey_version(const KeyVersion& version) {
   Position mark;
   if (version.value) {
-    // A record that cannot be decoded may be a truncation, so it leaves a gap in the spans.
+    // A record that cannot be decoded may be a truncation.  So it is treated like a lost write: its
+    // sequence number is left out of `spans_`.
     if (!RecordCheck(path_, codec_)
              .decode(version.key, *version.value, {.has_payloads = false}, record_)) {
       return mark;

@@ -2,9 +2,10 @@
 
 // The salvage reader: reads what verifies in the files of a damaged store, and changes nothing.
 //
-// Leaving out a damaged block can expose an older vote for another value, which a mark would then
-// declare learned.  So a vote counts as learned only if no damage can hide a later record of its
-// position (docs/internals/proofs.md, 15).
+// Leaving out a damaged block can expose an older vote for another value.  A mark, which declares
+// all stored votes below some position learned (learned_mark.h), would then apply to the wrong
+// vote.  So a vote counts as learned only if no damage can hide a later record of its position
+// (docs/internals/proofs.md, 15).
 
 #include <cstdint>
 #include <memory>
@@ -81,8 +82,8 @@ class Salvage {
   SequenceSpans spans_;
   // The keys that damaged parts of tables may hold.
   std::vector<KeyRange> hidden_;
-  // The highest mark that no damaged record of a log precedes.  It stays 0 unless the files in use
-  // are known.
+  // The highest mark that was written before any damage in the write-ahead logs.  It stays 0 unless
+  // it is known which files are in use.
   Position firm_mark_;
 };
 

@@ -1,6 +1,6 @@
-// Fuzzes the salvage reader and the rebuild.  The input is the contents of a file, and the first
-// byte says of which.  Checksums would reject nearly all mutations, so most kinds get the right
-// one.
+// Fuzzes the salvage reader and the rebuild.  The first byte of the input selects a kind of file,
+// and the rest is that file's contents.  Checksums would reject nearly all mutations, so for most
+// kinds the harness adds correct ones.
 
 #include <cstdint>
 #include <string>

@@ -1,7 +1,8 @@
 #pragma once
 
-// The sequence numbers that a salvage has seen, as spans without gaps, each with the highest mark
-// that was written within it.  No write within a span is hidden.
+// LevelDB gives each write a sequence number.  This class keeps the numbers that the salvage reader
+// has seen, as spans without gaps, so no write within a span can be hidden by damage.  Each span
+// has the highest mark (learned_mark.h) that was written within it.
 
 #include <algorithm>
 #include <cstdint>
@@ -44,7 +45,7 @@ class SequenceSpans {
     Position mark;
   };
 
-  // By the first number of each.
+  // The key is the first sequence number of the span.
   std::map<std::uint64_t, Span> spans_;
 };
 

@@ -53,8 +53,9 @@ class VersionMerge {
 
   const OwnedVersion& version() const { return version_; }
 
-  // Names a table that no longer reads as it did, or is empty.  All results are void then, because
-  // the earlier reading has not seen that damage.
+  // Returns the name of a table that now reads differently than in the earlier reading
+  // (SurveyedTable), or "" if there is none.  If there is one, all results of the merge are
+  // invalid, because the earlier reading has not seen that damage.
   const std::string& changed_table() const { return changed_table_; }
 
  private:

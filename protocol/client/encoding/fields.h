@@ -19,7 +19,7 @@ inline constexpr std::size_t kMessageMax = std::numeric_limits<int>::max();
 // The maximum size of a text for people, such as an error message.
 inline constexpr std::size_t kTextMax = 2048;
 
-// Milliseconds that a Duration can hold.
+// The limit on a number of milliseconds in a message, chosen so that the number fits a Duration.
 inline constexpr std::uint64_t kMillisecondsMax = 1'000'000'000'000;
 
 inline tl::unexpected<std::string> refuse(std::string_view where, std::string_view why) {

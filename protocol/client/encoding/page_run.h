@@ -1,6 +1,7 @@
 #pragma once
 
-// The entries of a page or of a backup as a run (protocol/model/run.h).
+// Encodes the entries of a page or of a backup as a run, the compact format for a batch of entries
+// (protocol/model/run.h).
 
 #include <cstdint>
 #include <string>
@@ -15,8 +16,8 @@ class PageRunWriter {
   // Appends to `out`, which must outlive the writer.
   explicit PageRunWriter(std::string& out) : writer_(out) {}
 
-  // Readers get only the time of a stamp, and whether that time is unsure.  The run needs no
-  // checksum, because the frame or the file has one.
+  // Of an entry's stamp, readers get only the time and whether that time is unsure.  The run needs
+  // no checksum, because the frame or the backup file around it has one.
   void add(const ReadEntry& entry) {
     total_bytes_ += entry.bytes->size();
     const Stamp stamp{entry.time_ms, total_bytes_, {entry.is_time_unsure ? 1u : 0u}};

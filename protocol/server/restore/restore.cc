@@ -34,7 +34,7 @@ MemberListPtr first_list(const BackupRange& backup,
   list.gaps = gaps;
   list.access = backup.access;
   // A restore adds a hold, a claim that prevents truncation.  That hold gets an owner, so that no
-  // reader can release it and let the age limit empty the log.
+  // reader can remove it and thereby let the age limit empty the log.
   if (!list.access.roles.empty() && std::ranges::count(list.retention.holds, restored_hold()) != 0)
     list.access.owners.try_emplace(restored_hold().name, "(the restore)");
   list.version = 2;
@@ -46,8 +46,9 @@ MemberListPtr first_list(const BackupRange& backup,
 
 Retention retention_after_restore(const BackupRange& backup) {
   Retention retention = backup.retention.value_or(Retention());
-  // No hold (a reader's claim against truncation) may start among the lost positions.  Its reader
-  // has seen none of the new entries, so the hold keeps them all.
+  // A hold (a reader's claim against truncation) must not start among the positions that the
+  // restore has lost.  Such a hold is moved to just after the backup's end, so that it keeps all
+  // new entries, of which its reader has seen none.
   for (Retention::Hold& hold : retention.holds)
     hold.from = std::min(hold.from, backup.end.next());
   const Retention::Hold guard = restored_hold();
@@ -66,8 +67,9 @@ Position resume_position(Position end, std::uint64_t taken_seconds, std::uint64_
   const std::uint64_t by_clock =
       std::max(std::max(ticks, taken) * kPositionsPerRestoreTick, 2 * RestoreGaps::kSlotMin.value);
   if (end.next().value < by_clock) return {by_clock};
-  // A clock was wrong, at this restore or at an earlier one.  The age of the backup is added, so
-  // that a second restore of it still lies above the first.
+  // The position computed from the clock is not above the backup's end, so a clock was wrong at
+  // this restore or at an earlier one.  The result then builds on the backup's end.  The age of the
+  // backup is added, so that a later restore of the same backup resumes at a higher position.
   const std::uint64_t age = ticks - std::min(ticks, taken);
   return {(end.value / kPositionsPerRestoreTick + age) * kPositionsPerRestoreTick + kMargin};
 }

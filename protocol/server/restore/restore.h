@@ -23,10 +23,11 @@ inline constexpr std::uint64_t kRestoreTicksPerSecond = 64;
 // Every result of resume_position() is a multiple of this number.
 inline constexpr std::uint64_t kPositionsPerRestoreTick = 1 << 14;
 
-// Returns the position at which a log goes on that is restored at the moment `ticks`, from a backup
-// that ends at `end` and was taken at the Unix time `taken_seconds`.  It is above all positions of
-// every earlier cluster (docs/internals/adr/0014-restored-clusters.md).  Requires: `end` is below
-// 2^63, and `ticks` below 2^39.
+// Returns the position at which a restored log continues.  `ticks` is the moment of the restore.
+// The backup ends at the position `end`, and was taken at the Unix time `taken_seconds`.  The
+// result is above all positions of every earlier cluster
+// (docs/internals/adr/0014-restored-clusters.md).  Requires: `end` is below 2^63, and `ticks` below
+// 2^39.
 Position resume_position(Position end, std::uint64_t taken_seconds, std::uint64_t ticks);
 
 // Writes the entries of a backup as if they had been chosen at the lowest ballot.  The calls block.
@@ -52,7 +53,8 @@ class BackupRestorer {
   ReplicaStore& store_;
   const BackupRange backup_;
   const RestoreGaps gaps_;
-  // The slots of the first position of the backup, and of the next one to write.
+  // The slots (the numbers under which positions are stored, protocol/model/restore_gaps.h) of the
+  // backup's first position, and of the next position to write.
   const Position first_;
   Position next_;
   Stamp stamp_;

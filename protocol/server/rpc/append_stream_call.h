@@ -54,10 +54,11 @@ class RpcAppendStreamCall : public RpcCall {
   void begin() override { read(held_); }
 
  protected:
-  // The transport reads request messages until they and `held` together are full, and passes them
-  // to take(), in order.  `held` covers the unfinished requests that take() has got.  A call of
-  // read() replaces the earlier ones, and may come while the transport still reads.  After the last
-  // message the transport calls stop_reading().  `refusal` is the error of an invalid message.
+  // Asks the transport to read request messages and to pass them to take(), in order.  `held` is
+  // the size of the unfinished requests that take() already has; the transport pauses when that and
+  // the new messages together reach a limit (RpcStreamLoad::is_full()).  A call of read() replaces
+  // the earlier ones, and can come while the transport still reads.  After the last message the
+  // transport calls stop_reading(), with an error in `refusal` if that message was invalid.
   virtual void read(const RpcStreamLoad& held) = 0;
   void take(std::vector<RpcAppends> requests);
   void stop_reading(const std::optional<Failed>& refusal);
@@ -98,7 +99,8 @@ class RpcAppendStreamCall : public RpcCall {
   void read_on();
   void end_if_done();
 
-  // The unfinished batches, in the order of their requests; the number of the first; their size.
+  // The unfinished batches in the order of their requests, the sequence number of the first of
+  // them, and their total size.
   std::deque<Batch> batches_;
   std::uint64_t first_batch_ = 0;
   RpcStreamLoad held_;

@@ -36,8 +36,9 @@ void RpcReadCall::await_first() {
       std::min(left, kWait),
       [this, again](const Response& response) {
         const auto* failed = std::get_if<Failed>(&response.body);
-        // It is no error if the awaited position is truncated.  The read fails later if its range
-        // is truncated too.  But an entry that a restore has lost is in no read.
+        // It is no error if the awaited position is truncated; the read fails later if its own
+        // range is truncated too.  It is an error if a restore has lost the position (`gap`),
+        // because no read will ever include that entry.
         if (failed == nullptr || (failed->kind == ErrorKind::kTruncated && !failed->gap))
           return catch_up_first();
         if (again && failed->kind == ErrorKind::kNotCaughtUp) return await_first();
@@ -46,8 +47,9 @@ void RpcReadCall::await_first() {
 }
 
 void RpcReadCall::catch_up_first() {
-  // A machine that lags may have only entries without a sure time, and would begin a tail with
-  // these, although a later entry shows that they are older.
+  // A tail that starts at a given time catches up first.  A lagging machine may have only entries
+  // whose timestamps are unsure.  It would start the tail with these, although a later entry that
+  // it still lacks proves that they are too old.
   const bool is_tail_since = reading_.follow && reading_.since_ms;
   if (!reading_.linearizable && !is_tail_since) return choose_range();
   ask(CatchupRequest{}, [this](const Response& response) {
@@ -56,7 +58,8 @@ void RpcReadCall::catch_up_first() {
   });
 }
 
-// The search comes after the status, so that it covers all of the range that is then read.
+// Finds the first position for `since_ms`.  The status, which gives the end of the range to read,
+// is fetched before this search, so that the search covers that whole range.
 void RpcReadCall::find_first(const MemberStatus& status) {
   if (!reading_.since_ms || reading_.from) return take_range(status);
   ask(FindRequest{*reading_.since_ms}, [this, status](const Response& response) {
@@ -66,7 +69,8 @@ void RpcReadCall::find_first(const MemberStatus& status) {
   });
 }
 
-// This needs another status, because the log may have been truncated before the search.
+// Checks whether entries since `since_ms` may have been truncated.  This needs a fresh status,
+// because the log may have been truncated between the first status and the search.
 void RpcReadCall::check_gap(const MemberStatus& status) {
   ask(StatusRequest{}, [this, status](const Response& response) {
     if (const auto* failed = std::get_if<Failed>(&response.body)) return fail(*failed);
@@ -93,8 +97,8 @@ void RpcReadCall::take_range(const MemberStatus& status) {
   } else if (status.gaps.count(next_, after) > 0) {
     last_ = after.previous();
   } else if (reading_.follow || status.gaps.around_start(next_)) {
-    // No new entry exists yet, so the call waits for the next position.  Or a restore has lost the
-    // position, and the read fails.
+    // Either no new entry exists yet, and the call waits for the next position, or a restore has
+    // lost the position, and the read that follows reports that error.
     last_ = status.gaps.skip(next_);
   } else {
     return end({});
@@ -132,8 +136,9 @@ void RpcReadCall::take_page(const Response& response, Position to) {
   write(page);
 }
 
-// A time only chooses where the stream begins.  If it lies in the future, new entries can still be
-// older.  Once an entry has been sent, none is left out, because that would be a hole.
+// `since_ms` only decides where the stream begins.  If that time lies in the future, newly appended
+// entries can still be older, and are skipped.  Once an entry has been sent, no later one is
+// skipped, because that would leave a hole in the stream.
 bool RpcReadCall::skip_to_time(Entries& page) {
   const auto is_older = [this](const ReadEntry& entry) {
     return entry.time_ms != 0 && !entry.is_time_unsure && entry.time_ms < *reading_.since_ms;

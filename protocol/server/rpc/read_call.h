@@ -54,7 +54,7 @@ class RpcReadCall : public RpcCall {
   // The next and the last position of the range being read.  They are set when reading begins.
   Position next_;
   Position last_;
-  // Counts the page that the transport is sending.
+  // Charges the page that the transport is sending to the memory budget.
   PageBudget::Charge charge_;
   // Retries the read after the member has reported an overload.
   Timer again_;
