@@ -4,31 +4,13 @@
 #include <set>
 #include <utility>
 
+#include "protocol/env/at_scope_end.h"
 #include "protocol/env/check.h"
 
 #include "protocol/fiber/event.h"
 #include "protocol/fiber/stack_note.h"
 
 namespace holdfast {
-namespace {
-
-// Calls a function at the end of a scope, also when the fiber is cancelled.
-template <typename Function>
-class AtScopeEnd {
- public:
-  explicit AtScopeEnd(Function function) : function_(std::move(function)) {}
-
-  ~AtScopeEnd() { function_(); }
-
-  AtScopeEnd(const AtScopeEnd&) = delete;
-  AtScopeEnd& operator=(const AtScopeEnd&) = delete;
-
- private:
-  Function function_;
-};
-
-}  // namespace
-
 struct BarrierRounds::Round {
   enum class Stage : std::uint8_t { kGathering, kRunning, kOver };
 

@@ -1,5 +1,5 @@
 holdfast_layer(env
-  HEADERS byte_set.h check.h clock.h disk.h files.h hash.h lowered_limits.h namespaces.h non_voter_network.h network.h node_id.h process.h random.h state_hash.h time.h tracer.h
+  HEADERS at_scope_end.h byte_set.h check.h clock.h disk.h files.h hash.h lowered_limits.h namespaces.h non_voter_network.h network.h node_id.h process.h random.h state_hash.h time.h tracer.h
   SOURCES check.cc hash.cc)
 
 holdfast_rest_is_for_developers()
@@ -13,7 +13,7 @@ target_sources(holdfast_env_conformance INTERFACE
 target_link_libraries(holdfast_env_conformance INTERFACE holdfast::env GTest::gmock)
 
 holdfast_test(env_test PROGRAM base_tests
-  SOURCES check_test.cc hash_test.cc random_test.cc time_test.cc
+  SOURCES at_scope_end_test.cc check_test.cc hash_test.cc random_test.cc time_test.cc
   DEPS env
   LIBS rapidcheck rapidcheck_gtest)
 holdfast_test(env_conformance_test PROGRAM base_tests

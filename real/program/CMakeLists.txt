@@ -20,9 +20,9 @@ add_custom_command(
 
 # What programs share.  The code that needs CLI11 is in headers, and so is compiled in a unit that has CLI11 anyway.
 holdfast_layer(tool_common
-  HEADERS build.h build_stamp.h command_groups.h decimal.h files.h interrupt.h latency_histogram.h manual.h
+  HEADERS build.h build_stamp.h child.h command_groups.h decimal.h files.h interrupt.h latency_histogram.h manual.h
     progress_line.h
-  SOURCES build.cc build_stamp.cc files.cc interrupt.cc ${generated}/commit_name.h ${generated}/source_hash_value.h
+  SOURCES build.cc build_stamp.cc child.cc files.cc interrupt.cc ${generated}/commit_name.h ${generated}/source_hash_value.h
   DEPS env link
   LIBS fmt::fmt $<BUILD_INTERFACE:CLI11::CLI11> tl::expected)
 target_include_directories(holdfast_tool_common PRIVATE ${generated})
@@ -31,4 +31,4 @@ set_source_files_properties(build_stamp.cc PROPERTIES
 
 holdfast_rest_is_for_developers()
 
-holdfast_test(tool_common_test PROGRAM tool_tests SOURCES files_test.cc latency_histogram_test.cc DEPS tool_common)
+holdfast_test(tool_common_test PROGRAM tool_tests SOURCES child_test.cc files_test.cc latency_histogram_test.cc DEPS tool_common)

@@ -1,6 +1,6 @@
 # What a client needs as well: names, frames, TLS.
 holdfast_layer(real_wire
-  HEADERS certificates.h framing.h monotonic.h name_lookup.h os_random.h system_text.h tls.h tls_care.h whole_file.h
+  HEADERS certificates.h descriptor.h framing.h monotonic.h name_lookup.h os_random.h system_text.h tls.h tls_care.h whole_file.h
   SOURCES
     framing.cc monotonic.cc name_lookup.cc os_random.cc system_text.cc
     # Need OpenSSL.
@@ -11,7 +11,7 @@ holdfast_layer(real_wire
 holdfast_rest_is_for_developers()
 
 holdfast_test(real_wire_test PROGRAM network_tests
-  SOURCES framing_test.cc name_lookup_test.cc test_folder.h
+  SOURCES descriptor_test.cc framing_test.cc name_lookup_test.cc test_folder.h
   DEPS real_wire
   LIBS rapidcheck rapidcheck_gtest)
 set_tests_properties(real_wire_test PROPERTIES LABELS "real;sanitized" TIMEOUT 120)
