@@ -118,7 +118,8 @@ struct Bounds {
   Where where;
 };
 
-// Techniques that reduce the number of states.  docs/test/checker.md explains why each is sound.
+// Techniques that reduce the number of states.  docs/internals/simulation.md explains why each is
+// sound.
 struct Reductions {
   // Removes "dead" frames, which can never have any effect, as if they were lost.
   bool dead_frames = true;

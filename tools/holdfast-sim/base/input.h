@@ -1,7 +1,6 @@
 #pragma once
 
-// Reads the input files of the simulator's commands, and defines their size limits (see "Limits" in
-// docs/test/simulator.md).
+// Reads the input files of the simulator's commands, and defines their size limits.
 
 #include <cstddef>
 #include <cstdint>
