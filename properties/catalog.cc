@@ -24,6 +24,7 @@
 #include "properties/safety/durability.h"
 #include "properties/safety/election_completeness.h"
 #include "properties/safety/feeds.h"
+#include "properties/safety/heirs.h"
 #include "properties/safety/learned_is_chosen.h"
 #include "properties/safety/lists.h"
 #include "properties/safety/monotonic.h"
@@ -81,6 +82,7 @@ constexpr auto kCatalog = std::to_array<CatalogEntry>({
     {&kRestoredState, make<ReportedJudge<kRestoredState>>},
     {&kFirstAttempt, make<ReportedJudge<kFirstAttempt>>},
     {&kMigrated, make<ReportedJudge<kMigrated>>},
+    {&kHeirs, make<ReportedJudge<kHeirs>>},
 });
 
 }  // namespace

@@ -71,6 +71,8 @@ constexpr std::pair<std::string_view, std::string_view> kImpacts[] = {
     {"traffic", "a slow link is filled with needless bytes, so appends wait or never end"},
     {"timely", "appends or a failover take far longer than the links make necessary"},
     {"restored", "a member that restarts can break its promises, or append a repeated entry twice"},
+    {"heirs",
+     "after a restore, clients with the same file can write to two logs, or miss entries unawares"},
     {"migrated",
      "an older release opens a directory that it cannot read, or members and settings cannot be "
      "changed"},

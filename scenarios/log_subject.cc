@@ -8,6 +8,7 @@
 #include "properties/impacts.h"
 #include "scenarios/catalog/catalog.h"
 #include "scenarios/catalog/client_scenarios.h"
+#include "scenarios/restore_run.h"
 #include "scenarios/run.h"
 
 namespace holdfast::scenarios {
@@ -50,6 +51,7 @@ RunPlan LogSubject::draw(const Scenario& scenario, std::uint64_t seed, sim::Prof
 
 // Faults and operations that a scenario lists by hand are kept; only drawn ones are drawn again.
 void LogSubject::redraw(const RunPlan& drawn, RunPlan& plan) const {
+  if (drawn.cluster.clients.restores != 0) return;
   if (plan.faults == drawn_faults(drawn)) plan.faults = drawn_faults(plan);
   if (plan.operations == drawn_operations(drawn)) plan.operations = drawn_operations(plan);
 }
@@ -59,6 +61,7 @@ std::string LogSubject::validate(const RunPlan& plan) const {
 }
 
 RunResult LogSubject::run(const RunPlan& plan, StackPool& stacks, const RunHooks& hooks) const {
+  if (plan.cluster.clients.restores != 0) return run_restores(plan, stacks, hooks);
   return run_cluster(plan, stacks, hooks, {});
 }
 

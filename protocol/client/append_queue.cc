@@ -121,6 +121,7 @@ bool AppendQueue::search_if_due(Dialer& dialer) {
     return false;
   const Instant deadline = dialer.now() + options.connect_deadline;
   const auto list = search_.run(dialer, options, deadline, deadline + options.connect_deadline);
+  if (search_.heir() != 0) route_.turn_to(search_.heir());
   if (list) route_.add(list->members);
   return true;
 }

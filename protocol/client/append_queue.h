@@ -55,7 +55,8 @@ class AppendQueue {
   // with on_connected() and failure with disconnect().
   bool is_due_to_connect(Instant now) const;
 
-  void on_connected(std::size_t frame_bytes_max, std::uint16_t version) {
+  void on_connected(std::size_t frame_bytes_max, std::uint16_t version, std::uint64_t heir = 0) {
+    if (heir != 0) route_.turn_to(heir);
     frame_bytes_max_ = frame_bytes_max;
     version_ = version;
   }

@@ -358,16 +358,22 @@ ClientResult<ListOfMembers> ClusterClient::members(Duration patience) {
   // missed its own removal, and have an old list.
   for (const ClientOptions::Member& member : known) {
     if (coordinator || left() <= Duration()) break;
+    const std::uint64_t cluster = options().cluster;
     auto its = members(member.id, left());
     if (const auto known_to_it = its ? status(member.id, left()) : tl::unexpected(its.error()))
       coordinator = known_to_it->out_of_touch ? std::nullopt : known_to_it->coordinator;
     is_from_coordinator = coordinator == member.id;
+    // The versions of a restored cluster's lists begin again, so the old cluster's are given up.
+    if (options().cluster != cluster) return members(end - dialer_->now());
     if (!list || (its && its->version > list->version)) list = std::move(its);
   }
   deadline = end;
   if (!coordinator) {
     auto found = search_.run(*dialer_, options(), dialer_->now() + left());
-    if (found && (!list || found->version > list->version)) list = std::move(*found);
+    turn_to(search_.heir());
+    if (search_.heir() != 0 && !found) return members(end - dialer_->now());
+    if (found && (!list || search_.heir() != 0 || found->version > list->version))
+      list = std::move(*found);
   }
   if (!list) return tl::unexpected(search_.explain(std::move(list.error())));
   adopt(*list);
@@ -415,6 +421,14 @@ ClientResult<ListOfMembers> ClusterClient::tell_of_move(const Address& at,
       exchange(**open, {.id = 1, .body = request}, dialer_->now() + grace, deadline));
 }
 
+void ClusterClient::turn_to(std::uint64_t heir) {
+  if (heir == 0) return;
+  route_.turn_to(heir);
+  channels_.clear();
+  ahead_.reset();
+  list_version_ = 0;
+}
+
 void ClusterClient::adopt(const ListOfMembers& list) {
   if (list.version < list_version_) return;
   list_version_ = list.version;
@@ -457,6 +471,7 @@ ClientResult<Answer> ClusterClient::retry(WriteCall call, const Attempt& attempt
       const Duration time = std::min(call.patience(now), options().silence);
       if (const auto list = search_.run(*dialer_, options(), now + time / 2, now + time))
         route_.add(list->members);
+      turn_to(search_.heir());
     }
     if (auto failed = call.expired(dialer_->now()))
       return tl::unexpected(search_.explain(std::move(*failed)));
@@ -531,6 +546,12 @@ void ClusterClient::read_ahead(const Address& at, const ReadRequest& range, Dura
 
 ClientResult<MemberStatus> ClusterClient::status(const Address& at, Duration patience) {
   return answer_of<MemberStatus>(ask(at, {.body = StatusRequest{}}, patience));
+}
+
+ClientResult<MemberStatus> ClusterClient::note_backup(const Address& at,
+                                                      Position end,
+                                                      Duration patience) {
+  return answer_of<MemberStatus>(ask(at, {.body = StatusRequest{.backed_up = end}}, patience));
 }
 
 ClientResult<std::optional<Position>> ClusterClient::catchup(const Address& at, Duration patience) {
@@ -727,8 +748,8 @@ ClientResult<Channel*> ClusterClient::channel(const Address& at, Instant deadlin
     if (auto second = call(fallback->address, deadline)) opened = std::move(second);
   }
   if (!opened) return tl::unexpected(opened.error());
-  open = std::move(*opened);
-  return open.get();
+  turn_to((*opened)->heir());
+  return (channels_[at.text()] = std::move(*opened)).get();
 }
 
 }  // namespace holdfast::protocol_client

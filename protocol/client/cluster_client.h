@@ -197,6 +197,9 @@ class ClusterClient {
   // Asks only the machine at `at`, which has to be the coordinator, for the retention settings.
   ClientResult<RetentionReport> show_retention(const Address& at, Duration patience);
 
+  // Tells the machine at `at` that a backup which ends at `end` has just been completed.
+  ClientResult<MemberStatus> note_backup(const Address& at, Position end, Duration patience);
+
   // Asks the machine at `at` for its upstream (the machine from which it receives the log) and its
   // listeners (the non-voting machines that receive the log from it).
   ClientResult<Branch> listeners(const Address& at, Duration patience);
@@ -258,6 +261,7 @@ class ClusterClient {
                                            const ChangeMembersRequest& request,
                                            Duration patience);
 
+  // ClientOptions::cluster changes when a restored cluster takes this client over.
   const ClientOptions& options() const { return route_.options(); }
 
   Dialer& dialer() { return *dialer_; }
@@ -301,6 +305,8 @@ class ClusterClient {
                                     Instant deadline);
   ClientResult<Followed> read_on(const Address& at, Position from, Duration patience);
   const Address& address_of(NodeId member) const;
+  // Does nothing if `heir` (Channel::heir()) is 0.  Otherwise it closes all connections.
+  void turn_to(std::uint64_t heir);
   void adopt(const ListOfMembers& list);
   void hang_up_on_leavers(const std::vector<ClientOptions::Member>& before);
 

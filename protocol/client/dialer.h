@@ -42,6 +42,10 @@ class Channel {
   virtual std::uint16_t version() const = 0;
   virtual std::size_t frame_bytes_max() const = 0;
 
+  // Returns Welcome::heir.  A client that has met an heir names that cluster from then on, so that
+  // the machines that are left of the old cluster refuse it.
+  virtual std::uint64_t heir() const { return 0; }
+
   // Returns true if data can be read or the connection has ended.
   virtual bool is_readable() const = 0;
 

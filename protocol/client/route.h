@@ -3,6 +3,7 @@
 // The client's retry policy for writes: which member to try next, and how long to wait first.
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <set>
 #include <vector>
@@ -88,6 +89,9 @@ class Route {
   // lacks are therefore kept, until a member sends its own list.  If `list` has an address that was
   // unknown, the member there becomes the target.
   void add(std::vector<ListedClient> list);
+
+  // Makes the client name this cluster, which has replaced its own (Channel::heir()).
+  void turn_to(std::uint64_t heir) { options_.cluster = heir; }
 
   // Reports that the target refused or did not answer, and that this is failure number `refusals`
   // in a row.  Chooses the next target, and returns how long to wait before asking it.

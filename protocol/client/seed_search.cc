@@ -53,9 +53,11 @@ std::optional<ListOfMembers> SeedSearch::run(Dialer& dialer,
                                              const ClientOptions& options,
                                              Instant deadline,
                                              Instant latest) {
+  heir_ = 0;
   if (options.forward || dialer.now() >= deadline) return std::nullopt;
   std::vector<SeedPlace> places = places_to_ask(dialer, options, deadline);
   std::optional<ListOfMembers> newest;
+  Hello hello = hello_of(options, NodeId{});
   refusal_.reset();
   while (!places.empty() && dialer.now() < deadline) {
     const SeedPlace place = std::move(places.back());
@@ -67,9 +69,13 @@ std::optional<ListOfMembers> SeedSearch::run(Dialer& dialer,
     const Instant began = dialer.now();
     const Duration share = (deadline - began) / (gets_all ? 1 : 2);
     const Instant until = began + std::min(share, options.connect_deadline);
-    const auto channel = dialer.open(place.address, hello_of(options, NodeId{}), until);
+    const auto channel = dialer.open(place.address, hello, until);
     if (!channel && place.is_seed && is_other_cluster(channel.error())) refusal_ = channel.error();
     if (!channel) continue;
+    if ((*channel)->heir() != 0) {
+      hello.cluster = heir_ = (*channel)->heir();
+      newest.reset();
+    }
     // A distant machine gets extra time for each answer.  An answer takes one round trip, and
     // connecting has taken at least two, so a little over half of the time for connecting is
     // enough.

@@ -24,7 +24,12 @@ class SeedSearch {
   // cluster behind the seeds, returns that cluster's refusal.
   Failed explain(Failed failed) const;
 
+  // Returns the id of a restored cluster if the last search has met one (Channel::heir()), and
+  // otherwise 0.  The search has then returned only that cluster's list.
+  std::uint64_t heir() const { return heir_; }
+
  private:
+  std::uint64_t heir_ = 0;
   std::optional<Failed> refusal_;
   // The searches in a row that have found no list.
   std::size_t failures_ = 0;

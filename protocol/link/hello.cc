@@ -50,6 +50,8 @@ std::string_view verdict_text(Verdict verdict) {
     case Verdict::kProgram:
       return "one of the two machines runs a service, and the other does not: start the service's "
              "program on every machine, or holdfastd on every machine";
+    case Verdict::kOnTrial:
+      return "a restore is under way: try again when `holdfast restore` has ended";
   }
   return "a reason that this release does not know: upgrade the older side";
 }
@@ -117,9 +119,11 @@ std::string encode(const Welcome& welcome) {
   put_number(out, static_cast<std::uint64_t>(welcome.verdict), 1);
   put_number(out, welcome.frame_bytes_max, 4);
   put_number(out, welcome.version, 2);
-  if (welcome.challenge != 0 || welcome.process != 0) put_number(out, welcome.challenge, 8);
-  if (welcome.process != 0) put_number(out, welcome.process, 8);
-  if (welcome.process != 0) put_number(out, welcome.clock_ms, 8);
+  const bool is_long = welcome.process != 0 || welcome.heir != 0;
+  if (welcome.challenge != 0 || is_long) put_number(out, welcome.challenge, 8);
+  if (is_long) put_number(out, welcome.process, 8);
+  if (is_long) put_number(out, welcome.clock_ms, 8);
+  if (welcome.heir != 0) put_number(out, welcome.heir, 8);
   return out;
 }
 
@@ -136,6 +140,7 @@ std::optional<Welcome> decode_welcome(std::string_view bytes) {
   if (bytes.size() >= 8) welcome.challenge = take_number(bytes, 8);
   if (bytes.size() >= 8) welcome.process = take_number(bytes, 8);
   if (bytes.size() >= 8) welcome.clock_ms = take_number(bytes, 8);
+  if (bytes.size() >= 8) welcome.heir = take_number(bytes, 8);
   return welcome;
 }
 
@@ -190,6 +195,20 @@ Verdict judge(const Hello& hello, const Hello& own) {
   if (hello.receiver != own.sender && !is_any) return Verdict::kWrongReceiver;
   if (hello.party == Party::kMember && hello.config != own.config) return Verdict::kMemberList;
   return Verdict::kWelcome;
+}
+
+// A machine of the old cluster calls the client port to pass writes on.  A listener without an id
+// that does so in clear text looks like a client, so it hangs up by itself when it sees
+// Welcome::heir.  Release 0.4.0 does not know that field, and is refused by its version.
+Verdict judge_client(Hello hello, const Peer& peer, const Hello& own, const Heritage& heritage) {
+  const Verdict verdict = judge(hello, own);
+  const bool is_machine =
+      hello.sender != NodeId{} || (peer.is_member && heritage.tells_certificates_apart);
+  if (verdict != Verdict::kCluster || is_machine || hello.version_max < kGapsVersion)
+    return verdict;
+  if (heritage.is_on_trial) return Verdict::kOnTrial;
+  if (heritage.includes(hello.cluster)) hello.cluster = own.cluster;
+  return judge(hello, own);
 }
 
 }  // namespace holdfast::protocol_link

@@ -15,6 +15,9 @@
 #include "protocol/env/namespaces.h"
 #include "protocol/env/node_id.h"
 
+#include "protocol/link/heritage.h"
+#include "protocol/link/peer.h"
+
 namespace holdfast::protocol_link {
 
 // The newest and the oldest version of the protocol between members that this release supports.  A
@@ -93,6 +96,7 @@ enum class Verdict : std::uint8_t {
   kNoMember = 8,       // the sender is not in the member list, or is this member itself
   kFull = 9,           // too many connections
   kProgram = 10,       // one side runs a service, and the other does not
+  kOnTrial = 11,       // a restore is under way, and this cluster may yet take the client over
 };
 
 // Returns the text that follows "refused: " in a message, including what to do.  Accepts any
@@ -122,6 +126,9 @@ struct Welcome {
   // The wall clock of the answering side in Unix milliseconds, or 0.  It is set only for a caller
   // of Party::kNonVoter, and is sent only if `process` is not 0.
   std::uint64_t clock_ms = 0;
+  // The id of the answering cluster if it accepts a client that has named one of its earlier ids,
+  // and otherwise 0.
+  std::uint64_t heir = 0;
 
   bool operator==(const Welcome&) const = default;
 };
@@ -146,5 +153,9 @@ std::optional<std::uint16_t> common_version(const Hello& a, const Hello& b);
 // itself would send, and `own.party` says whether the port is for members or for clients.  This
 // function does not check that the sender is in the member list; its caller must do that.
 Verdict judge(const Hello& hello, const Hello& own);
+
+// Like judge(), for the client port, where a restored cluster also accepts the clients of earlier
+// ones.  `peer` is what the caller's certificate says.
+Verdict judge_client(Hello hello, const Peer& peer, const Hello& own, const Heritage& heritage);
 
 }  // namespace holdfast::protocol_link

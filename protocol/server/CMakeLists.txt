@@ -2,7 +2,7 @@
 holdfast_layer(server
   HEADERS address_guard.h admission.h append_batcher.h appends.h attendance.h backup_pins.h ballast_keeper.h client_connection.h client_connections.h
     clock_readings.h disk_gauge.h dispatcher.h follow_members.h forwarder.h batch_policy.h leadership.h
-    quorum_clock.h request_handler.h restore/restore.h retention_keeper.h server.h shutdown.h stamp_search.h waiting_reads.h
+    quorum_clock.h request_handler.h restore/restore.h restore/succession.h retention_keeper.h server.h shutdown.h stamp_search.h waiting_reads.h
     waiting_queries.h wanted_members.h wanted_retention.h page_budget.h
   SOURCES
     # Requests.
@@ -13,7 +13,7 @@ holdfast_layer(server
     retention_keeper.cc server.cc shutdown.cc page_budget.cc
     # The disk, and operators' changes.
     NEXT_UNIT ballast_keeper.cc disk_gauge.cc follow_members.cc restore/restore.cc wanted_members.cc
-    wanted_retention.cc
+    restore/succession.cc wanted_retention.cc
   DEPS protocol protocol_client link service)
 
 holdfast_rest_is_for_developers()

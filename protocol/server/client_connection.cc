@@ -70,6 +70,8 @@ void ClientConnection::on_frame(const Frame& frame) {
   if (!welcome) return end("the server at its client address is not a holdfast member");
   if (const auto why = refusal_in(*welcome, context_.hello); !why.empty())
     return end(std::string(why));
+  // A machine must not pass requests on to the cluster that has replaced its own.
+  if (welcome->heir != 0) return end(std::string(verdict_text(Verdict::kCluster)));
   welcome_ = welcome;
   late_.cancel();
   return std::function(events_.up)();

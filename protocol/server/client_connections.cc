@@ -68,6 +68,8 @@ class ClientConnections::Caller {
 
   std::uint64_t number() const { return number_; }
 
+  const Connection& connection() const { return *connection_; }
+
   // Closes a connection that cannot be understood or served any more.  This destroys the object.
   void send_away(const std::string& sort, std::string_view why) {
     port_.refusals_.note(*connection_, sort, why);
@@ -143,9 +145,11 @@ class ClientConnections::Caller {
     is_urgent_ = hello && hello->config == protocol_link::kUrgentClient;
     const Verdict verdict = port_.admit(number_, hello);
     const auto version = hello ? common_version(*hello, port_.options_.hello) : std::nullopt;
-    const Welcome welcome{verdict,
-                          static_cast<std::uint32_t>(port_.options_.limits.frame_bytes_max),
-                          version.value_or(port_.options_.hello.version_max)};
+    Welcome welcome{verdict,
+                    static_cast<std::uint32_t>(port_.options_.limits.frame_bytes_max),
+                    version.value_or(port_.options_.hello.version_max)};
+    if (verdict == Verdict::kWelcome && hello->cluster != port_.options_.hello.cluster)
+      welcome.heir = port_.options_.hello.cluster;
     connection_->send(frame_of(encode(welcome)));
     if (verdict == Verdict::kWelcome) {
       awaits_hello_ = false;
@@ -239,7 +243,8 @@ void ClientConnections::make_room_for_pending() {
 
 Verdict ClientConnections::admit(std::uint64_t number, const std::optional<Hello>& hello) {
   if (!hello) return Verdict::kGarbage;
-  const Verdict verdict = judge(*hello, options_.hello);
+  const Verdict verdict =
+      judge_client(*hello, callers_.at(number)->connection().peer(), options_.hello, heritage_);
   if (verdict != Verdict::kWelcome) return verdict;
   HOLDFAST_CHECK(pending_.contains(number), number);
   HOLDFAST_CHECK(pending_.size() <= callers_.size(), pending_.size(), callers_.size());

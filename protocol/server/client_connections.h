@@ -10,6 +10,7 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <utility>
 
 #include "protocol/client/messages.h"
 #include "protocol/link/connection.h"
@@ -63,6 +64,9 @@ class ClientConnections {
   // be kHelloBytesMax.
   void accept(ConnectionPtr connection);
 
+  // Applies to new connections only.
+  void set_heritage(Heritage heritage) { heritage_ = std::move(heritage); }
+
   // After this call, new requests are answered with the error kStopping.  Requests in progress may
   // still finish.
   void wind_down();
@@ -111,6 +115,7 @@ class ClientConnections {
 
   Loop& loop_;
   ClientConnectionsOptions options_;
+  Heritage heritage_;
   Handle handle_;
   RefusalLog refusals_;
   const std::shared_ptr<PageBudget> page_budget_;

@@ -97,6 +97,16 @@ std::optional<Failed> Dispatcher::refusal_of(const Request& request) const {
                               : "this member is still opening its directory; retry"};
   }
   if (request.polls) return staleness();
+  // The client has an answer from a state that a restore has lost.  Its watch would wait for the
+  // next command, and then go on as if nothing had happened.
+  if (const auto* const watch = std::get_if<WatchRequest>(&request.body)) {
+    if (const auto gap = node_.members().gaps().around(watch->position)) {
+      return Failed{.kind = ErrorKind::kTruncated,
+                    .text = lost_position_text(watch->position, *gap) + "; query again",
+                    .position = watch->position,
+                    .gap = gap};
+    }
+  }
   if (!node_.coordinating()) return std::nullopt;
   const auto* const change = std::get_if<ChangeMembersRequest>(&request.body);
   if (change != nullptr && change->format > std::max(kFormat4, node_.members().describe().format)) {

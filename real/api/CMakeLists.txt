@@ -10,7 +10,7 @@ set(member_layers fiber codec replica paxos recovery members protocol storage_fi
   real_ports real_config real_disk real_record real_member)
 # What holdfast::testing links.  Of their headers, others get only those that <holdfast/testing/...> includes.
 set(testing_layers sim_disk sim_plan sim_network sim explore facts safety_judges client_judges liveness_judges properties
-  sim_backups run_plan catalog cluster scenarios script calibration log_explore testing_definition testing_machines testing_services testing_checker protocols
+  sim_backups run_plan catalog cluster restores scenarios script calibration log_explore testing_definition testing_machines testing_services testing_checker protocols
   sim_base sim_picture sim_explore sim_explain sim_run sim_farm sim_recorded sim_cli sim_commands sim_own)
 # What holdfast::serve links besides a member's layers, and what it shares with holdfast::testing.
 set(serve_layers real_endpoints real_backup real_daemon real_grpc daemon)

@@ -111,7 +111,7 @@ void AppendStream::connect() {
   if (!opened) return queue_.disconnect(opened.error(), monotonic_now());
   socket_ = std::move(*opened);
   ++connections_;
-  queue_.on_connected(socket_->frame_bytes_max(), socket_->version());
+  queue_.on_connected(socket_->frame_bytes_max(), socket_->version(), socket_->heir());
 }
 
 void AppendStream::break_off(const std::string& why) {

@@ -9,6 +9,7 @@
 #include <fcntl.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <poll.h>
 #include <sys/socket.h>
@@ -16,6 +17,7 @@
 
 #include "protocol/env/check.h"
 
+#include "protocol/client/causes.h"
 #include "protocol/client/codec.h"
 
 #include "real/wire/monotonic.h"
@@ -33,9 +35,20 @@ constexpr std::size_t kAnswerBytesMax = std::size_t{1} << 30;
 constexpr const char* kLate = "no answer in time";
 constexpr const char* kClosed = "the other side closed the connection";
 
+std::string tls_failure_text() {
+  // A client that by mistake calls the port on which members talk to each other gets this alert.
+  const unsigned long code = ::ERR_peek_last_error();
+  const bool is_unknown =
+      ::ERR_GET_LIB(code) == ERR_LIB_SSL && ::ERR_GET_REASON(code) == SSL_R_TLSV1_ALERT_UNKNOWN_CA;
+  return "TLS: " + last_tls_error() +
+         (is_unknown ? "; check that this is a client_address, and that "
+                       "tls.client_authority there signed this certificate"
+                     : "");
+}
+
 // Describes the errno value `code`.  EPROTO stands for a TLS error.
 std::string failure_text(int code) {
-  return code == EPROTO ? "TLS: " + last_tls_error() : system_text(code);
+  return code == EPROTO ? tls_failure_text() : system_text(code);
 }
 
 // Translates a failed OpenSSL call into the result and the errno that send() or recv() would give.
@@ -87,14 +100,12 @@ void ClientSocket::EndSession::operator()(ssl_st* session) const {
   ::SSL_free(session);
 }
 
-ClientSocket::~ClientSocket() {
-  if (fd_ >= 0) ::close(fd_);
-}
+ClientSocket::~ClientSocket() = default;
 
 ClientSocket::Error ClientSocket::poll_until(short events, Instant deadline, bool& came) const {
   while (true) {
     const Duration left = std::max(deadline - monotonic_now(), Duration());
-    pollfd entry{.fd = fd_, .events = events, .revents = 0};
+    pollfd entry{.fd = fd_.get(), .events = events, .revents = 0};
     const std::int64_t ms = std::min<std::int64_t>((left.ns() + 999'999) / 1'000'000, 60'000);
     const int ready = ::poll(&entry, 1, static_cast<int>(ms));
     came = ready > 0;
@@ -116,18 +127,19 @@ ClientSocket::Error ClientSocket::wait(short events, Instant deadline) const {
 }
 
 ClientSocket::Error ClientSocket::connect(const SocketAddress& address, Instant deadline) {
-  if (fd_ >= 0) ::close(fd_);
-  fd_ = ::socket(address.bytes.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-  if (fd_ < 0) return failure_text(errno);
+  fd_.close();
+  fd_ =
+      Descriptor(::socket(address.bytes.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+  if (!fd_.is_open()) return failure_text(errno);
   const int on = 1;
-  ::setsockopt(fd_, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
+  ::setsockopt(fd_.get(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
   const auto* const to = reinterpret_cast<const sockaddr*>(&address.bytes);
-  if (::connect(fd_, to, address.size) == 0) return "";
+  if (::connect(fd_.get(), to, address.size) == 0) return "";
   if (errno != EINPROGRESS) return failure_text(errno);
   if (auto late = await(POLLOUT, deadline); !late.empty()) return late;
   int code = 0;
   socklen_t size = sizeof(code);
-  ::getsockopt(fd_, SOL_SOCKET, SO_ERROR, &code, &size);
+  ::getsockopt(fd_.get(), SOL_SOCKET, SO_ERROR, &code, &size);
   return code == 0 ? "" : failure_text(code);
 }
 
@@ -148,8 +160,8 @@ ClientSocket::Error ClientSocket::connect(const Address& to, Instant deadline) {
 ClientSocket::Error ClientSocket::secure(const Tls& tls, Instant deadline) {
   secured_.reset(tls.new_session(Tls::Side::kCaller));
   BIO* const socket = ::BIO_new(socket_without_signals());
-  if (socket == nullptr) return "TLS: " + last_tls_error();
-  ::BIO_set_fd(socket, fd_, BIO_NOCLOSE);
+  if (socket == nullptr) return tls_failure_text();
+  ::BIO_set_fd(socket, fd_.get(), BIO_NOCLOSE);
   ::SSL_set_bio(secured_.get(), socket, socket);
   // With read-ahead, OpenSSL reads a record's header and body in one system call.
   ::SSL_set_read_ahead(secured_.get(), 1);
@@ -158,7 +170,7 @@ ClientSocket::Error ClientSocket::secure(const Tls& tls, Instant deadline) {
     if (done == 1) return "";
     const int why = ::SSL_get_error(secured_.get(), done);
     if (why != SSL_ERROR_WANT_READ && why != SSL_ERROR_WANT_WRITE) {
-      return why == SSL_ERROR_SSL ? "TLS: " + last_tls_error()
+      return why == SSL_ERROR_SSL ? tls_failure_text()
                                   : "TLS: the other side closed the connection";
     }
     const short events = why == SSL_ERROR_WANT_READ ? POLLIN : POLLOUT;
@@ -167,7 +179,7 @@ ClientSocket::Error ClientSocket::secure(const Tls& tls, Instant deadline) {
 }
 
 std::ptrdiff_t ClientSocket::write_bytes(std::string_view bytes) const {
-  if (!secured_) return ::send(fd_, bytes.data(), bytes.size(), MSG_NOSIGNAL);
+  if (!secured_) return ::send(fd_.get(), bytes.data(), bytes.size(), MSG_NOSIGNAL);
   constexpr std::size_t kMost = 1 << 20;
   renew_key_if_due(secured_.get());
   errno = 0;
@@ -177,7 +189,7 @@ std::ptrdiff_t ClientSocket::write_bytes(std::string_view bytes) const {
 }
 
 std::ptrdiff_t ClientSocket::read_bytes() {
-  if (!secured_) return ::recv(fd_, buffer_.data(), buffer_.size(), 0);
+  if (!secured_) return ::recv(fd_.get(), buffer_.data(), buffer_.size(), 0);
   errno = 0;
   const int got = ::SSL_read(secured_.get(), buffer_.data(), static_cast<int>(buffer_.size()));
   return got > 0 ? got : failed_call(secured_.get(), got);
@@ -257,7 +269,7 @@ ClientSocket::Error ClientSocket::receive_frame(Frame& frame, Instant deadline) 
 }
 
 bool ClientSocket::is_readable() const {
-  pollfd entry{.fd = fd_, .events = POLLIN | POLLRDHUP, .revents = 0};
+  pollfd entry{.fd = fd_.get(), .events = POLLIN | POLLRDHUP, .revents = 0};
   return ::poll(&entry, 1, 0) != 0;
 }
 
@@ -266,13 +278,7 @@ tl::expected<std::unique_ptr<ClientSocket>, Failed> ClientSocket::open(const Add
                                                                        Instant deadline,
                                                                        const TlsPtr& tls) {
   const auto fail = [&to](ErrorKind kind, const std::string& why) {
-    // A client that by mistake calls the port on which members talk to each other gets the TLS
-    // error "unknown ca".  So the text of that error advises the user to check the address.
-    const char* const advice = why.find("unknown ca") != std::string::npos
-                                   ? "; check that this is a client_address, and that "
-                                     "tls.client_authority there signed this certificate"
-                                   : "";
-    return tl::unexpected(Failed{.kind = kind, .text = to.text() + ": " + why + advice});
+    return tl::unexpected(Failed{.kind = kind, .text = to.text() + ": " + why});
   };
   std::unique_ptr<ClientSocket> socket(new ClientSocket());
   if (const auto wrong = socket->connect(to, deadline); !wrong.empty()) {
@@ -300,10 +306,13 @@ tl::expected<std::unique_ptr<ClientSocket>, Failed> ClientSocket::open(const Add
     return fail(ErrorKind::kRefused, "the server at this address is not a holdfast member");
   }
   if (const auto why = refusal_in(*welcome, hello); !why.empty()) {
-    return fail(ErrorKind::kRefused, "refused: " + std::string(why));
+    auto refused = fail(ErrorKind::kRefused, "refused: " + std::string(why));
+    refused.value().cause = protocol_client::cause_of(welcome->verdict);
+    return refused;
   }
   socket->frame_bytes_max_ = welcome->frame_bytes_max;
   socket->version_ = welcome->version;
+  socket->heir_ = welcome->heir;
   socket->decoder_.set_frame_bytes_max(kAnswerBytesMax);
   return socket;
 }

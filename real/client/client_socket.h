@@ -17,6 +17,7 @@
 #include "protocol/link/address.h"
 #include "protocol/link/hello.h"
 
+#include "real/wire/descriptor.h"
 #include "real/wire/framing.h"
 #include "real/wire/tls.h"
 
@@ -42,7 +43,7 @@ class ClientSocket final : public Channel {
   ClientSocket& operator=(const ClientSocket&) = delete;
 
   // Returns the file descriptor, for poll().
-  int handle() const { return fd_; }
+  int handle() const { return fd_.get(); }
 
   // Returns the version of the client protocol that both sides agreed on (see
   // protocol/link/hello.h).
@@ -50,6 +51,8 @@ class ClientSocket final : public Channel {
 
   // Returns the largest frame that the member accepts.
   std::size_t frame_bytes_max() const override { return frame_bytes_max_; }
+
+  std::uint64_t heir() const override { return heir_; }
 
   // These two block until the whole frame has been sent or received, or until `deadline`.
   Error send_frame(std::string_view body, Instant deadline) const override;
@@ -93,7 +96,7 @@ class ClientSocket final : public Channel {
     void operator()(ssl_st* session) const;
   };
 
-  int fd_ = -1;
+  Descriptor fd_;
   // The TLS session, or null for a plain-text connection.
   std::unique_ptr<ssl_st, EndSession> secured_;
   FrameDecoder decoder_{kHelloBytesMax};
@@ -107,6 +110,7 @@ class ClientSocket final : public Channel {
   bool drained_ = false;
   std::size_t frame_bytes_max_ = kHelloBytesMax;
   std::uint16_t version_ = kClientVersion;
+  std::uint64_t heir_ = 0;
 };
 
 }  // namespace holdfast::real

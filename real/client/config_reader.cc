@@ -1,6 +1,7 @@
 #include "real/client/config_reader.h"
 
 #include <algorithm>
+#include <cctype>
 #include <filesystem>
 #include <utility>
 
@@ -15,20 +16,6 @@ constexpr std::uint64_t kConfigBytesMax = 1 << 20;
 // table, and toml++ walks tables recursively, so too many dots would overflow the stack.
 constexpr std::size_t kKeyDotsMax = 1000;
 
-// Returns the offset just past the comment or string that begins at `at`.
-std::size_t end_of_quoted(std::string_view text, std::size_t at) {
-  const char mark = text[at];
-  if (mark == '#') return std::min(text.find('\n', at), text.size());
-  const std::string three(3, mark);
-  const bool has_lines = text.substr(at).starts_with(three);
-  const std::string_view end = std::string_view(three).substr(0, has_lines ? 3 : 1);
-  for (at += end.size(); at < text.size() && !text.substr(at).starts_with(end); ++at)
-    if (mark == '"' && text[at] == '\\') ++at;
-  // A multi-line string ends with three quotes.  Any further quotes directly before those belong to
-  // the string, so all of them are skipped.
-  return std::min(has_lines ? text.find_first_not_of(mark, at) : at + 1, text.size());
-}
-
 // Returns the line on which the number of dots outside strings and comments exceeds kKeyDotsMax, or
 // 0 if it never does.
 std::uint32_t line_with_too_many_dots(std::string_view text) {
@@ -41,7 +28,67 @@ std::uint32_t line_with_too_many_dots(std::string_view text) {
   return 0;
 }
 
+// Returns true if the line with this number is part of a PEM text.
+bool is_line_of_pem(std::string_view text, std::uint32_t number) {
+  bool is_open = false;
+  for (; number > 0 && !text.empty(); --number) {
+    const std::string_view line = text.substr(0, text.find('\n'));
+    text.remove_prefix(std::min(line.size() + 1, text.size()));
+    if (line.find("-----BEGIN") != std::string_view::npos) is_open = true;
+    if (number > 1 && line.find("-----END") != std::string_view::npos) is_open = false;
+  }
+  return is_open;
+}
+
+// Returns true for a value that is a part of a PEM text, or all of it in Base64.  It must not be
+// taken for a path, because messages show paths.
+bool is_mangled_pem(const std::string& value) {
+  const auto is_base64 = [](unsigned char c) {
+    return std::isalnum(c) != 0 || c == '+' || c == '/' || c == '=' || c == ' ';
+  };
+  const auto has = [&](const char* part) { return value.find(part) != std::string::npos; };
+  // In Base64, every key and certificate begins with M, and five dashes begin with LS0tLS.
+  return has("\n") || has("-----BEGIN") || has("-----END") || has("LS0tLS") ||
+         (value.size() >= 64 && value.starts_with('M') && std::ranges::all_of(value, is_base64));
+}
+
+tl::expected<TlsPems, std::string> pems_in_configuration(const std::string& file) {
+  // A pipe has been read to its end, and opening it again could wait for ever.
+  if (std::error_code ignored; std::filesystem::is_other(file, ignored))
+    return tl::unexpected(file + ": is not a plain file, so it cannot be read again");
+  const auto root = read_config_file(file).and_then(
+      [&](const std::string& text) { return parse_toml(text, file); });
+  if (!root) return tl::unexpected(root.error().front().to_text());
+  ConfigReader reader(*root, file);
+  reader.read_tls();
+  if (!reader.errors().empty()) return tl::unexpected(reader.errors().front().to_text());
+  if (!reader.cluster().tls) return tl::unexpected(file + ": names no certificate any more");
+  return reader.cluster().tls->pems;
+}
+
+// toml++ describes an error only in words, so the advice has to be chosen by them.
+std::string with_advice(const toml::parse_error& error) {
+  const std::string said(error.description());
+  if (said.find("utf-8") != std::string::npos) return said + "; save the file as UTF-8";
+  if (said.find("redefine existing table") != std::string::npos)
+    return said + "; move these keys into the first table of that name";
+  return said;
+}
+
 }  // namespace
+
+std::size_t end_of_quoted(std::string_view text, std::size_t at) {
+  const char mark = text[at];
+  if (mark == '#') return std::min(text.find('\n', at), text.size());
+  const std::string three(3, mark);
+  const bool has_lines = text.substr(at).starts_with(three);
+  const std::string_view end = std::string_view(three).substr(0, has_lines ? 3 : 1);
+  for (at += end.size(); at < text.size() && !text.substr(at).starts_with(end); ++at)
+    if (mark == '"' && text[at] == '\\') ++at;
+  // A multi-line string ends with three quotes.  Any further quotes directly before those belong to
+  // the string, so all of them are skipped.
+  return std::min(has_lines ? text.find_first_not_of(mark, at) : at + 1, text.size());
+}
 
 tl::expected<std::string, ConfigErrors> read_config_file(const std::string& file) {
   auto text = read_whole_file(file, kConfigBytesMax);
@@ -58,10 +105,7 @@ tl::expected<toml::table, ConfigErrors> parse_toml(std::string_view text, const 
   try {
     return toml::parse(text, file);
   } catch (const toml::parse_error& error) {
-    std::string why = "is not valid TOML: " + std::string(error.description());
-    if (why.find("utf-8") != std::string::npos) why += "; save the file as UTF-8";
-    if (why.find("redefine existing table") != std::string::npos)
-      why += "; move these keys into the first table of that name";
+    std::string why = "is not valid TOML: " + with_advice(error);
     return tl::unexpected(ConfigErrors{{file, error.source().begin.line, "", std::move(why)}});
   }
 }
@@ -142,7 +186,11 @@ std::optional<std::string> ConfigReader::text(const toml::table& in,
                                               Need need) {
   const auto* node = find<std::string>(in, key, type, need);
   if (node == nullptr) return std::nullopt;
-  return **node->as_string();
+  const std::string& value = **node->as_string();
+  if (value.find("PRIVATE KEY-----") == std::string::npos) return value;
+  // Later messages would quote the value.
+  fail(*node, full(key), "holds a private key, which belongs in tls.key");
+  return std::nullopt;
 }
 
 std::string ConfigReader::absolute(const std::string& path) const {
@@ -156,7 +204,8 @@ void ConfigReader::read_cluster() {
   const auto* const cluster = table("cluster", Need::kRequired);
   if (cluster == nullptr) return;
   enter("cluster");
-  known(*cluster, {"id", "name", "log", "initialise", "preference", "seeds"});
+  known(*cluster,
+        {"id", "name", "log", "initialise", "preference", "seeds", "earlier_ids", "on_trial"});
   constexpr std::uint64_t kMax = INT64_MAX;
   cluster_.cluster = number(*cluster, "id", kMax, Need::kRequired).value_or(0);
   cluster_.log = number(*cluster, "log", kMax, Need::kOptional).value_or(1);
@@ -255,6 +304,26 @@ std::optional<Address> ConfigReader::read_address(const toml::table& member,
   return address;
 }
 
+Pem ConfigReader::read_pem(const toml::table& tls, const std::string& key, Need need) {
+  const std::string type = "a string: the path of a PEM file, or the PEM text itself";
+  const auto* const node = find<std::string>(tls, key, type, need);
+  if (node == nullptr) return {};
+  const std::string& value = **node->as_string();
+  if (std::string blocks = pem_blocks_in(value); !blocks.empty())
+    return Pem::inside(std::filesystem::absolute(file_).string(), full(key), std::move(blocks));
+  if (value.empty()) {
+    fail(*node, full(key), "must be " + type);
+  } else if (is_mangled_pem(value)) {
+    fail(*node,
+         full(key),
+         "is neither a path nor a whole PEM text; copy all lines from -----BEGIN to -----END, and "
+         "keep their line breaks");
+  } else {
+    return Pem::at(absolute(value));
+  }
+  return {};
+}
+
 void ConfigReader::read_tls() {
   const auto* const tls = table("tls", Need::kOptional);
   if (tls == nullptr) return;
@@ -265,17 +334,16 @@ void ConfigReader::read_tls() {
       fail(*tls->get("mode"), "tls.mode", "is \"off\", so remove the other keys of [tls]");
     return;
   }
-  const auto path = [&](const char* key, Need need) {
-    const std::string type = "a string: the path of a PEM file";
-    const auto written = text(*tls, key, type, need);
-    if (written && written->empty()) fail(*tls->get(key), full(key), "must be " + type);
-    return written ? absolute(*written) : std::string();
+  ClusterConfig::Security security{
+      .pems = {.certificate = read_pem(*tls, "certificate", Need::kRequired),
+               .key = read_pem(*tls, "key", Need::kRequired),
+               .authority = read_pem(*tls, "authority", Need::kRequired),
+               .client_authority = read_pem(*tls, "client_authority", Need::kOptional)}};
+  TlsPems& pems = security.pems;
+  if (!pems.client_authority.is_set()) pems.client_authority = pems.authority;
+  pems.read_configuration = [file = std::filesystem::absolute(file_).string()] {
+    return pems_in_configuration(file);
   };
-  ClusterConfig::Security security{.files = {.certificate = path("certificate", Need::kRequired),
-                                             .key = path("key", Need::kRequired),
-                                             .authority = path("authority", Need::kRequired)},
-                                   .client_authority = path("client_authority", Need::kOptional)};
-  if (security.client_authority.empty()) security.client_authority = security.files.authority;
   const std::string modes = "\"off\", \"allow\", \"prefer\" or \"require\"";
   const auto mode = text(*tls, "mode", modes, Need::kOptional);
   if (mode == "allow") {

@@ -100,6 +100,28 @@ class Loader : public ConfigReader {
       fail(*cluster.get("initialise"), "cluster.initialise", "must be " + type);
     }
     load_preference(cluster);
+    load_heritage(cluster);
+  }
+
+  void load_heritage(const toml::table& in) {
+    Heritage& heritage = config_.heritage;
+    const std::string type = "a list of at most " + std::to_string(Heritage::kEarlierIdsMax) +
+                             " ids of the clusters that this one has replaced";
+    if (const auto* const ids = array(in, "earlier_ids", type, Need::kOptional)) {
+      bool is_valid = ids->size() <= Heritage::kEarlierIdsMax;
+      for (const toml::node& entry : *ids) {
+        const std::int64_t id = entry.value_exact<std::int64_t>().value_or(0);
+        heritage.earlier_ids.push_back(static_cast<std::uint64_t>(id));
+        is_valid = is_valid && id > 0 && heritage.earlier_ids.back() != cluster().cluster;
+      }
+      if (!is_valid) fail(*ids, "cluster.earlier_ids", "must be " + type);
+    }
+    const toml::node* const on_trial = in.get("on_trial");
+    if (on_trial == nullptr) return;
+    if (!on_trial->is_boolean()) fail(*on_trial, "cluster.on_trial", "must be true or false");
+    heritage.is_on_trial = on_trial->value_exact<bool>() == true;
+    if (heritage.is_on_trial && !heritage.earlier_ids.empty())
+      fail(*on_trial, "cluster.on_trial", "contradicts cluster.earlier_ids; remove one of them");
   }
 
   // NodeOptions::invalid() checks later that the preferred members exist and that none is named
@@ -435,6 +457,7 @@ class Loader : public ConfigReader {
     config_.log = cluster().log;
     config_.members = cluster().members;
     config_.tls = cluster().tls;
+    config_.heritage.tells_certificates_apart = root()["tls"]["client_authority"].node() != nullptr;
     config_.accepts_clear_text = root()["tls"]["mode"] == "off";
     config_.seeds = cluster().seeds;
     NodeOptions& node = config_.node;

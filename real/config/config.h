@@ -12,6 +12,7 @@
 #include <tl/expected.hpp>
 
 #include "protocol/client/roles.h"
+#include "protocol/link/heritage.h"
 #include "protocol/model/member_list.h"
 #include "protocol/replica/options.h"
 
@@ -71,7 +72,7 @@ struct Config {
 
   LogOptions logging;
 
-  // The name of the file, and its text.
+  // The name of the file, and its text.  The text may hold a private key, so never show or send it.
   std::string file;
   std::string text;
 
@@ -106,6 +107,9 @@ struct Config {
   bool accepts_clear_text = false;
   // The key store.in_memory: if true, the data directory is allowed to be on a tmpfs or a ramfs.
   bool may_be_in_memory = false;
+
+  // The keys cluster.earlier_ids and cluster.on_trial.
+  Heritage heritage = {};
 
   // Returns the member with this id.  Requires: `id` is in `members`.
   const Member& member(NodeId id) const;

@@ -22,6 +22,7 @@
 #include "real/config/descriptors.h"
 #include "real/config/no_thread.h"
 #include "real/daemon/certificate_keeper.h"
+#include "real/daemon/directory_facts.h"
 #include "real/daemon/http_pages.h"
 #include "real/daemon/metrics.h"
 #include "real/daemon/preflight.h"
@@ -101,7 +102,8 @@ bool is_of_roles(const std::string& key) {
 // Returns false for a key whose change needs a restart.  The keys of [roles] return true although
 // SIGHUP does not apply them, because a restart would not apply them either.
 bool is_reloaded(const std::string& key) {
-  return key == "log.level" || is_of_roles(key);
+  return key == "log.level" || key == "cluster.earlier_ids" || key == "cluster.on_trial" ||
+         is_pem_key(key) || is_of_roles(key);
 }
 
 Callers callers_of(const Config& config) {
@@ -130,6 +132,7 @@ class Daemon final : public MemberPorts {
         certificates_(
             member.loop(), journal, member.security(), [this] { server_.update_fitness(); }),
         ballast_(config.self->data_directory + "/ballast", journal_),
+        facts_(member.loop(), config),
         server_(member.node(), server_host(), server_settings()),
         client_port_(member.loop(),
                      journal_,
@@ -142,7 +145,9 @@ class Daemon final : public MemberPorts {
                 .branch = [this] { return server_.dispatcher().branch(); },
                 .metrics = [this] { return metrics_.text(moment()); },
                 .survey = [this] { return surveyor_.look(); }}),
-        watchdog_(member.loop()) {}
+        watchdog_(member.loop()) {
+    client_port_.set_heritage(heritage_);
+  }
 
   ~Daemon() override {
     client_port_.close();
@@ -197,6 +202,7 @@ class Daemon final : public MemberPorts {
 
   bool end_for_restart(Config& config) override {
     config.repairs_at_start = false;
+    config.heritage = heritage_;
     // This restart within the process does not load the file again.  So the text that SIGHUP has
     // read replaces the old one only if none of its changes needs a restart of the process.
     // Otherwise the old text is kept, so that those changes are still reported as pending.
@@ -280,7 +286,8 @@ class Daemon final : public MemberPorts {
             .requests_waiting = [this] { return requests_waiting(); },
             .certificates_are_ending = [this] { return certificates_.are_ending(); },
             .disk_checked = tell_readiness,
-            .files = [this] { return files(); }};
+            .files = [this] { return files(); },
+            .backed_up = [this](Position end) { facts_.note_backup(end); }};
   }
 
   MachineFiles files() const {
@@ -304,6 +311,7 @@ class Daemon final : public MemberPorts {
       status.version = options_.extras.build.version;
       status.damage_found_ms = member_.damage().found_ms;
       status.is_repairing = member_.damage().is_repairing;
+      facts_.describe(status);
       if (const auto expiry = certificates_.expiry()) status.certificate_expires = expiry->at;
     };
     const auto configured_address_of = [this](NodeId id) {
@@ -432,8 +440,7 @@ class Daemon final : public MemberPorts {
     certificates_.keep("the configuration was refused");
   }
 
-  // Reads the configuration and the certificates again.  The [tls] table stays as it was at the
-  // start.
+  // Reads the configuration and the certificates again.  Only a restart turns TLS on or off.
   void reload() {
     const auto config = load_config(config_.file);
     if (!config) {
@@ -454,6 +461,10 @@ class Daemon final : public MemberPorts {
            {"next", "no role has changed; use `holdfast roles add` or `holdfast roles set`"}});
     }
     if (options_.reread) options_.reread(*config);
+    heritage_.earlier_ids = config->heritage.earlier_ids;
+    heritage_.is_on_trial = config->heritage.is_on_trial;
+    client_port_.set_heritage(heritage_);
+    if (endpoint_ != nullptr) endpoint_->set_heritage(heritage_);
     say_warnings(*config, journal_);
     if (!pending.empty()) {
       journal_.say(Level::kWarning,
@@ -494,9 +505,11 @@ class Daemon final : public MemberPorts {
   std::optional<int> signal_;
   // The configuration file as of the start, or of the last SIGHUP that accepted it.
   std::string reloaded_text_ = config_.text;
+  Heritage heritage_ = config_.heritage;
   Metrics metrics_;
   CertificateKeeper certificates_;
   Ballast ballast_;
+  DirectoryFacts facts_;
   Server server_;
   ClientPort client_port_;
   Surveyor surveyor_;

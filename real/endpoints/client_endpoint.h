@@ -42,6 +42,9 @@ class ClientEndpoint {
   // readers.  It is called before the first connection.
   virtual void share(const std::shared_ptr<PageBudget>&) {}
 
+  // Replaces Config::heritage for new calls.
+  virtual void set_heritage(const Heritage&) {}
+
   // Sets the answer to health checks.  Until the first call, the endpoint reports that the member
   // is not ready.
   virtual void set_ready(bool is_ready) = 0;

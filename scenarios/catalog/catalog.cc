@@ -17,6 +17,7 @@
 #include "scenarios/catalog/mesos_scenarios.h"
 #include "scenarios/catalog/rare_scenarios.h"
 #include "scenarios/catalog/recovery_scenarios.h"
+#include "scenarios/catalog/restore_scenarios.h"
 #include "scenarios/catalog/swarm.h"
 #include "scenarios/catalog/wipes.h"
 
@@ -360,7 +361,7 @@ constexpr std::array kOfDamage{Point::kLostFetched};
 constexpr std::array kOfOldCopies{Point::kOlderCopy};
 constexpr std::array kOfTruncation{Point::kStepDownTruncated};
 
-constexpr std::array<Scenario, 59> kScenarios{{
+constexpr std::array<Scenario, 60> kScenarios{{
     {"swarm", "all settings, faults and operations are drawn from the seed", draw_swarm},
     {"wipes",
      "short runs with many lost disks and recoveries, cheap enough for a million seeds",
@@ -506,6 +507,9 @@ constexpr std::array<Scenario, 59> kScenarios{{
     {"wipe_hour",
      "one of five members loses its disk every minute, for an hour",
      draw_recovery_hour},
+    {"restores",
+     "clients keep running while restores replace their cluster, also beside a cut-off majority",
+     draw_restores},
     {"canary", "planted bug: members answer before their write is synced", draw_canary, true},
     {"no_directory_sync",
      "planted fault: directories are not synced",

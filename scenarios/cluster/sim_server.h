@@ -176,6 +176,10 @@ class SimServer final : private protocol_link::Journal,
     return mesh_.reached_at(member);
   }
 
+  void set_heritage(const protocol_link::Heritage& heritage) {
+    client_connections_.set_heritage(heritage);
+  }
+
   // Starts an orderly shutdown, as SIGTERM does in holdfastd.
   void stop();
   void block_log(Duration time);

@@ -45,6 +45,8 @@ class StreamChannel final : public protocol_client::Channel {
 
   std::size_t frame_bytes_max() const override { return welcome_.frame_bytes_max; }
 
+  std::uint64_t heir() const override { return welcome_.heir; }
+
   bool is_readable() const override { return !frames_.empty() || !ended_.empty(); }
 
   Error send_frame(std::string_view body, Instant deadline) const override;

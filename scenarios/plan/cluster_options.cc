@@ -105,6 +105,8 @@ void visit_clients(Options& o, Visit& visit) {
               100'000,
               "the log is restored from a backup of so many entries; 0: it begins empty"),
         o.restored_entries);
+  visit(count("service.restores", 0, 3, "so many restores replace the cluster while clients run"),
+        o.restores);
   const auto of_service = [&](std::string_view name, std::string_view help, auto& value) {
     visit(count(name, 0, 1 << 30, help), value);
   };

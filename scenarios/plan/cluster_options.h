@@ -53,6 +53,9 @@ struct ClientSettings {
   // If not 0, the founders begin with directories restored from a backup with this number of
   // entries.
   std::int64_t restored_entries = 0;
+  // If not 0, the run is one of scenarios/restores: an operator restores the log this number of
+  // times while clients run.
+  std::int64_t restores = 0;
   // How long the cluster may take to settle after a fault begins or ends.  After that time, the
   // simulator checks that appends succeed and that status reports are correct.  The clients'
   // timeouts are fractions of this time.

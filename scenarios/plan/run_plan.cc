@@ -41,6 +41,10 @@ std::string validate(const RunPlan& plan) {
   if (plan.cluster.newcomers >= plan.world.nodes) {
     return "log.newcomers must be below nodes, since the log needs at least one initial member";
   }
+  if (plan.cluster.clients.restores != 0 &&
+      (plan.world.nodes != 8 || plan.cluster.clients.on == 0 || plan.cluster.newcomers != 1 ||
+       plan.cluster.store != StoreKind::kMemory || !plan.operations.empty()))
+    return "service.restores needs the machines and the store of the scenario 'restores'";
   if (plan.cluster.clients.on != 0) {
     const bool fits = plan.world.nodes >= plan.cluster.newcomers + 2 && plan.world.nodes <= 8 &&
                       plan.cluster.elections == Elections::kByElector;

@@ -49,6 +49,16 @@ void Calls::remove(std::shared_ptr<RpcCall> call) {
   own_loop.post([call = std::move(call)] {});
 }
 
+Heritage Calls::heritage() {
+  const std::lock_guard lock(mutex_);
+  return heritage_;
+}
+
+void Calls::set_heritage(Heritage heritage) {
+  const std::lock_guard lock(mutex_);
+  heritage_ = std::move(heritage);
+}
+
 void Calls::stop() {
   std::set<std::shared_ptr<RpcCall>> all;
   {
@@ -79,7 +89,14 @@ std::optional<Duration> time_left_of(const grpc::CallbackServerContext& context)
 }
 
 std::optional<Failed> refusal_of_cluster(const grpc::CallbackServerContext& context,
-                                         const Config& config) {
+                                         const Config& config,
+                                         const Heritage& heritage) {
+  const auto on_trial = [] {
+    return Failed{.kind = ErrorKind::kNotReady,
+                  .text = "nothing was done: " + std::string(verdict_text(Verdict::kOnTrial))};
+  };
+  if (heritage.is_on_trial && context.client_metadata().count("holdfast-cluster") == 0)
+    return on_trial();
   for (auto [at, end] = context.client_metadata().equal_range("holdfast-cluster"); at != end;
        ++at) {
     std::uint64_t wanted = 0;
@@ -90,7 +107,8 @@ std::optional<Failed> refusal_of_cluster(const grpc::CallbackServerContext& cont
                         "nothing was done: the metadata holdfast-cluster is not a decimal number; "
                         "send the field `cluster` of an earlier response"};
     }
-    if (wanted == config.cluster) continue;
+    if (wanted == config.cluster || heritage.includes(wanted)) continue;
+    if (heritage.is_on_trial) return on_trial();
     return Failed{.kind = ErrorKind::kRefused,
                   .text = "nothing was done: this is cluster " + std::to_string(config.cluster) +
                           ", not " + std::to_string(wanted) +

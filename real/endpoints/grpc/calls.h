@@ -53,11 +53,16 @@ class Calls : public RpcEndpoint {
 
   const Credentials& credentials() const { return credentials_; }
 
+  // These two may be called from any thread.
+  Heritage heritage();
+  void set_heritage(Heritage heritage);
+
  private:
   const Config& config_;
   const Credentials& credentials_;
 
   std::mutex mutex_;
+  Heritage heritage_ = config_.heritage;
   bool stopped_ = false;
   std::set<std::shared_ptr<RpcCall>> calls_;
 };
@@ -70,9 +75,11 @@ grpc::Status final_status(const RpcEnd& how,
 // Returns the time until the client's deadline, or nullopt if the client has set none.
 std::optional<Duration> time_left_of(const grpc::CallbackServerContext& context);
 
-// Returns an error if the call's metadata demands another cluster.
+// Returns an error if the call's metadata demands a cluster that this one has not replaced.  A
+// cluster on trial also refuses calls that name no cluster.
 std::optional<Failed> refusal_of_cluster(const grpc::CallbackServerContext& context,
-                                         const Config& config);
+                                         const Config& config,
+                                         const Heritage& heritage);
 
 // The base class of all calls.  It joins a reactor of gRPC with a class derived from RpcCall.
 template <typename Reactor, typename Decisions>
@@ -87,7 +94,7 @@ class ReactorCall : public Reactor, public Decisions {
   // Requires: not ended().
   void begin_if_meant() {
     auto refusal = caller_.refusal_if_expired();
-    if (!refusal) refusal = refusal_of_cluster(context_, config());
+    if (!refusal) refusal = refusal_of_cluster(context_, config(), heritage());
     refusal ? this->fail(*refusal) : this->begin();
   }
 
@@ -99,6 +106,8 @@ class ReactorCall : public Reactor, public Decisions {
 
  protected:
   const Config& config() const { return calls_.config(); }
+
+  Heritage heritage() const { return calls_.heritage(); }
 
   // Returns the client that made the call.  A stream checks the client's certificate again before
   // each message, because the certificate can expire while the stream is open.
@@ -146,6 +155,10 @@ class UnaryCall final : public ReactorCall<grpc::ServerUnaryReactor, RpcUnaryCal
   void respond(const Response& response) override {
     Out out;
     fill_(out, std::get<Answer>(response.body), config());
+    if constexpr (std::is_same_v<Out, v1::StatusResponse>) {
+      for (const Heritage now = heritage(); const std::uint64_t id : now.earlier_ids)
+        out.add_earlier_ids(id);
+    }
     payload_ = payload_of(out);
   }
 

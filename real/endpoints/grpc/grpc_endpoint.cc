@@ -152,6 +152,8 @@ class GrpcEndpoint final : public ClientEndpoint, private AllMethods {
 
   void share(const std::shared_ptr<PageBudget>& budget) override { calls_.share(budget); }
 
+  void set_heritage(const Heritage& heritage) override { calls_.set_heritage(heritage); }
+
   void set_ready(bool is_ready) override {
     if (std::exchange(is_ready_, is_ready) != is_ready && server_ != nullptr) say_health();
   }
@@ -287,7 +289,8 @@ class GrpcEndpoint final : public ClientEndpoint, private AllMethods {
     watching.watch = {std::move(*request.mutable_question()),
                       Position{std::min(previous.position(), Position::max().value)},
                       hash_bytes(previous.answer())};
-    if (previous.cluster() != 0 && previous.cluster() != config_.cluster) {
+    if (previous.cluster() != 0 && previous.cluster() != config_.cluster &&
+        !calls_.heritage().includes(previous.cluster())) {
       watching.wrong = Failed{.kind = ErrorKind::kRefused,
                               .text = "`previous` is from another cluster; watch without it"};
     }

@@ -64,7 +64,10 @@ class Client:
 
     @property
     def cluster(self) -> int | None:
-        """The cluster's id, once it is known.  Store it with each position that you keep."""
+        """The cluster's id, once it is known.  Store it with each position that you keep.
+
+        It changes when a restored cluster takes this client over.
+        """
         return self._machines.cluster
 
     def close(self) -> None:

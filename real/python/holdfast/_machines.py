@@ -113,6 +113,10 @@ class Machines:
     def note_status(self, status: Any, listed: Any) -> None:
         with self._lock:
             self.cluster = self.cluster or status.cluster
+            if self.cluster in status.earlier_ids:
+                # From now on, machines that are left of the old cluster refuse this client.  The
+                # versions of a restored cluster's lists begin again.
+                self.cluster, self._list_version = status.cluster, 0
             if status.cluster != self.cluster:
                 raise Failed("refused", f"this is cluster {status.cluster}, not {self.cluster}; "
                                         "check the address")

@@ -32,7 +32,7 @@ FIELDS: dict[str, dict[int, str]] = {
     "CatchUpResponse": {1: "optional uint64 upto"},
     "StatusRequest": {},
     "StatusResponse": {6: "optional uint64 learned", 13: "uint64 cluster", 15: "bool out_of_touch",
-                       16: "ServiceStatus service"},
+                       16: "ServiceStatus service", 18: "repeated uint64 earlier_ids"},
     "ServiceStatus": {2: "bool ready"},
     "MembersRequest": {},
     "ListedMember": {1: "uint32 id", 4: "string grpc_address"},

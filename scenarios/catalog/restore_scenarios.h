@@ -1,0 +1,14 @@
+#pragma once
+
+// The scenario `restores`, in which restores replace the cluster while its clients keep running.
+// The plan has only settings and faults; scenarios/restores draws the operator's steps as it goes.
+
+#include <cstdint>
+
+#include "scenarios/plan/run_plan.h"
+
+namespace holdfast::scenarios {
+
+RunPlan draw_restores(std::uint64_t seed, sim::Profile profile);
+
+}  // namespace holdfast::scenarios
