@@ -15,6 +15,7 @@
 
 #include "protocol/env/time.h"
 
+#include "protocol/client/error_cause.h"
 #include "protocol/link/peer.h"
 #include "protocol/model/action.h"
 #include "protocol/model/founding.h"
@@ -111,6 +112,8 @@ struct Failed {
   // For kTruncated: set if a restore has lost `position`, with all others in this range.  The
   // backup ended just below the range, and the log goes on just above it.
   std::optional<Interval> gap{};
+  // Set for the errors that code must tell from others of their kind.
+  ErrorCause cause = ErrorCause::kNone;
 
   bool operator==(const Failed&) const = default;
 };
@@ -173,6 +176,9 @@ struct TruncateRequest {
 struct StatusRequest {
   // If true, a machine that does not coordinate answers with the error that a write would get.
   bool before_write = false;
+  // If set, the client has just completed a backup that ends at this position, and the machine
+  // notes that (MemberStatus::last_backup).  This takes the role `read`.
+  std::optional<Position> backed_up{};
 };
 
 // Makes the member learn every entry that was acknowledged to any client before this request.
@@ -486,6 +492,16 @@ struct LinkStatus {
   bool operator==(const LinkStatus&) const = default;
 };
 
+// The last backup of which a machine was told.
+struct LastBackup {
+  // The last position that the backup holds.
+  Position end;
+  // The time since the backup was completed.  Unset if a change of the machine's clock hides it.
+  std::optional<Duration> age{};
+
+  bool operator==(const LastBackup&) const = default;
+};
+
 struct MemberStatus {
   NodeId member;
   Status status = Status::kEmpty;
@@ -549,6 +565,9 @@ struct MemberStatus {
   RestoreGaps gaps{};
   // Why the machine refuses every client that needs a role, and what to do; empty if it does not.
   std::string refuses_clients{};
+  // What the files of the log take on the machine's disk, or 0 if that is not known.
+  std::uint64_t log_disk_bytes = 0;
+  std::optional<LastBackup> last_backup{};
 
   bool operator==(const MemberStatus&) const = default;
 };
@@ -666,6 +685,8 @@ struct Branch {
   std::vector<ConnectedReader> readers{};
   std::uint64_t reader_count = 0;
   std::optional<MachineFiles> files{};
+  // True if the machine is a listener, with or without an upstream.
+  bool is_listener = false;
 
   bool operator==(const Branch&) const = default;
 };

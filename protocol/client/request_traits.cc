@@ -60,11 +60,11 @@ RequestTraits traits_of_kind(const TruncateRequest&) {
 
 // Clients need the status, the members and the listeners to find the right machine, so these
 // requests require no access role.
-RequestTraits traits_of_kind(const StatusRequest&) {
+RequestTraits traits_of_kind(const StatusRequest& request) {
   return {.name = "status",
-          .role = std::nullopt,
+          .role = request.backed_up ? std::optional(Role::kRead) : std::nullopt,
           .role_check = RoleCheck::kOnArrival,
-          .since = kClientVersionMin,
+          .since = request.backed_up ? kGapsVersion : kClientVersionMin,
           .effect = Effect::kNone,
           .entries = 0,
           .forwarding = Forwarding::kNone,

@@ -193,6 +193,9 @@ void Server::handle(Request request, Reply reply) {
   if (const auto* const read = std::get_if<ReadRequest>(&request.body);
       read != nullptr && request.peer != nullptr)
     attendance_.note_read(request.peer, read->from.value_or(Position{}), host_.loop.now());
+  if (const auto* const status = std::get_if<StatusRequest>(&request.body);
+      status != nullptr && status->backed_up && host_.backed_up)
+    host_.backed_up(*status->backed_up);
   if (const auto* const asked = std::get_if<ListenersRequest>(&request.body))
     reply = with_details(asked->detail, std::move(reply));
   if (const auto* const kick = std::get_if<KickListenerRequest>(&request.body)) {

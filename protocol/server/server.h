@@ -67,6 +67,8 @@ class Server {
     std::function<void()> disk_checked = {};
     // Describes the machine's configuration and certificates.
     std::function<MachineFiles()> files = [] { return MachineFiles(); };
+    // Called when a client reports that it has completed a backup which ends at this position.
+    std::function<void(Position)> backed_up = {};
   };
 
   struct Settings {

@@ -191,10 +191,22 @@ class BackupOutput {
     }
     if (const auto done = (*out_)->finish(); !done) return complain_of_file(done.error());
     report_backup(head_, **out_, arguments_);
+    tell_members();
     return 0;
   }
 
  private:
+  // Each member keeps its own note for `holdfast status`.  The backup is good without any note, so
+  // a member that is down, or of an older release, is passed over.
+  void tell_members() const {
+    Call call = call_;
+    call.patience = optional_answer_time(call);
+    learn_members(call);
+    Client client(call.client);
+    for (const real::ClientOptions::Member& member : call.client.members)
+      (void)client.note_backup(member.address, head_.end, call.patience);
+  }
+
   const Call& call_;
   const BackupArguments& arguments_;
   real::BackupHead head_;

@@ -57,7 +57,7 @@ Findings examine(const real::Config& config, Duration patience) {
   const std::optional<real::Config> companion = companion_of(config);
   const real::Config& of_member = config.self || !companion ? config : *companion;
   const bool needs_other = config.self && config.tls && companion &&
-                           config.tls->client_authority != config.tls->files.authority;
+                           config.tls->pems.client_authority != config.tls->pems.authority;
   const real::Config& of_client = needs_other ? *companion : config;
   Findings findings = examine_machine(of_member);
   if (&of_client != &of_member) {

@@ -57,7 +57,7 @@ std::optional<real::Peer> certificate_or_complain(const std::string& given,
   std::ranges::transform(
       key, key.begin(), [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
   if (real::is_key_fingerprint(key)) return real::Peer{.key = key};
-  std::string file = given;
+  real::Pem pem = real::Pem::at(given);
   if (std::error_code ignored;
       std::filesystem::is_directory(given, ignored) || given.ends_with(".toml")) {
     const auto config = load_or_complain(given);
@@ -72,18 +72,18 @@ std::optional<real::Peer> certificate_or_complain(const std::string& given,
     }
     files.push_back(config->file);
     if (config->self) machines[config->self->reached.client_address.text()] = given;
-    if (config->tls) file = config->tls->files.certificate;
+    if (config->tls) pem = config->tls->pems.certificate;
   }
-  const auto text = read_setup_file(file);
+  const auto text = pem.read();
   auto peer = real::peer_in(text.value_or(""));
   if (!peer) {
-    complain((text ? file + ": holds no certificate" : text.error().text) +
+    complain(pem.name() + (text ? ": holds no certificate" : ": cannot be read: " + text.error()) +
                  "; name a PEM file, the folder of a machine or client, or the 64 digits of a key",
              ExitCode::kUsage);
   } else if (is_authority(*text)) {
-    complain(
-        file + ": is an authority, which cannot be revoked; see docs/operate/change-authority.md",
-        ExitCode::kUsage);
+    complain(pem.name() +
+                 ": is an authority, which cannot be revoked; see docs/operate/change-authority.md",
+             ExitCode::kUsage);
     return std::nullopt;
   }
   return peer;
@@ -228,7 +228,7 @@ tl::expected<KeyNames, std::string> keys_of_leaving(const Call& call,
                                                     const std::vector<NodeId>& leaving) {
   const std::multiset<std::string> staying = keys_of_others(call, client, list, leaving);
   const bool share_one_key = staying.size() > 1 && *staying.begin() == *staying.rbegin();
-  const auto own = real::peer_in(read_setup_file(call.config.tls->files.certificate).value_or(""));
+  const auto own = real::peer_in(call.config.tls->pems.certificate.read().value_or(""));
   KeyNames keys;
   for (const real::ListedClient& member : list.members) {
     if (std::ranges::count(leaving, member.id) == 0) continue;

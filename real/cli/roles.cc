@@ -86,7 +86,7 @@ void warn_of_losses(const RoleTable& before, const RoleTable& after, const Call&
         fmt::join(lost, ", ")));
   }
   if (call.config.self || !call.config.tls) return;
-  const auto own = real::peer_in(read_setup_file(call.config.tls->files.certificate).value_or(""));
+  const auto own = real::peer_in(call.config.tls->pems.certificate.read().value_or(""));
   if (own && !allows(after, static_cast<std::size_t>(real::Role::kAdminister), own->name)) {
     warn("this client, \"" + own->name +
          "\", can no longer change the roles; with a member's file, `holdfast roles add "

@@ -151,6 +151,20 @@ std::string snapshot_text(const Survey& found) {
                      latest->snapshot.value);
 }
 
+// Returns "" if no member tells the size, as those of 0.4.0, which know of no backups either.
+std::string size_and_backup_text(const Survey& found) {
+  const std::uint64_t bytes = real::log_disk_bytes_of(found);
+  const auto backup = real::last_backup_of(found);
+  const std::string size =
+      bytes == 0 ? "" : fmt::format("The log takes {} on disk. ", real::size_text(bytes));
+  if (!backup) return size.empty() ? "" : wrapped("", size + "No backup is known.", 0);
+  const std::string when = backup->age
+                               ? real::seconds_text(backup->age->ns() / 1'000'000'000) + " ago"
+                               : "at an unknown time";
+  return wrapped(
+      "", fmt::format("{}Last backup: {}, up to position {}.", size, when, backup->end.value), 0);
+}
+
 // Returns one table, or two if one would be wider than kColumns.
 std::string tables_of(const Survey& found) {
   const Column ids = column_of(
@@ -260,7 +274,7 @@ std::string text_of(const Survey& found, const std::string& cluster, const LastS
   std::string notes;
   for (const Row& row : found.rows)
     notes += notes_of(row, seen);
-  notes += summary_of(found, cluster);
+  notes += summary_of(found, cluster) + size_and_backup_text(found);
   return text + '\n' + tables_of(found) + links_of(found) + (notes.empty() ? "" : "\n") + notes;
 }
 

@@ -49,6 +49,14 @@ std::optional<std::string> choose_for_client(const std::vector<std::string>& fil
   return of_client.value_or(files.front());
 }
 
+// Leaves out the clients' authority, which a client does not need, and may be unable to read.
+TlsPems for_client(TlsPems pems) {
+  pems.client_authority = {};
+  if (pems.read_configuration)
+    pems.read_configuration = [read = pems.read_configuration] { return read().map(for_client); };
+  return pems;
+}
+
 }  // namespace
 
 std::string ConfigError::to_text() const {
@@ -62,7 +70,7 @@ std::string ConfigError::to_text() const {
 tl::expected<ClientOptions, std::string> ClusterConfig::client_options() const {
   ClientOptions options{.cluster = cluster, .log = log};
   if (tls && tls->mode != TlsMode::kAllow) {
-    auto loaded = Tls::load(tls->files);
+    auto loaded = Tls::load_pems(for_client(tls->pems));
     if (!loaded) return tl::unexpected(std::move(loaded.error()));
     options.tls = std::move(*loaded);
   }

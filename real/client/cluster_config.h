@@ -56,11 +56,8 @@ struct ClusterConfig {
 
   // The [tls] table.  All paths are absolute.
   struct Security {
-    // The certificate and key of this member or client, and the certificate authority that signs
-    // the members' certificates.
-    TlsFiles files;
-    // The file of the certificate authority that signs the clients' certificates.
-    std::string client_authority;
+    // `pems.client_authority` is always set.
+    TlsPems pems;
     TlsMode mode = TlsMode::kRequire;
   };
 

@@ -22,6 +22,9 @@ tl::expected<std::string, ConfigErrors> read_config_file(const std::string& file
 
 tl::expected<toml::table, ConfigErrors> parse_toml(std::string_view text, const std::string& file);
 
+// Returns the offset just past the comment or string that begins at `at` in a TOML text.
+std::size_t end_of_quoted(std::string_view text, std::size_t at);
+
 class ConfigReader {
  public:
   static constexpr std::size_t kMembersMax = 255;
@@ -115,6 +118,7 @@ class ConfigReader {
                          Need need);
   void read_seeds(const toml::table& cluster);
   void read_member(const toml::table& member);
+  Pem read_pem(const toml::table& tls, const std::string& key, Need need);
 
   const toml::table& root_;
   const std::string& file_;

@@ -30,6 +30,39 @@ void add_values(const toml::table& table,
 
 }  // namespace
 
+bool is_pem_key(std::string_view key) {
+  return key == "tls.certificate" || key == "tls.key" || key == "tls.authority" ||
+         key == "tls.client_authority";
+}
+
+std::string without_pem_texts(const std::string& text) {
+  toml::table root = parse_toml(text, "").value_or(toml::table());
+  // Writing the file anew also drops its comments, which may hold an earlier key.
+  bool has_pem = text.find("-----BEGIN") != std::string::npos;
+  for (const char* const key : {"certificate", "key", "authority", "client_authority"}) {
+    auto* const value = root["tls"][key].as_string();
+    if (value == nullptr || pem_blocks_in(value->get()).empty()) continue;
+    value->get() = "left out";
+    has_pem = true;
+  }
+  if (!has_pem) return text;
+  std::ostringstream out;
+  out << root << '\n';
+  return out.str();
+}
+
+std::vector<std::string> toml_lines(std::string_view text) {
+  std::vector<std::string> lines;
+  while (!text.empty()) {
+    std::size_t end = 0;
+    while ((end = text.find_first_of("\n#\"'", end)) != std::string_view::npos && text[end] != '\n')
+      end = end_of_quoted(text, end);
+    lines.emplace_back(text.substr(0, end));
+    text.remove_prefix(std::min(lines.back().size() + 1, text.size()));
+  }
+  return lines;
+}
+
 std::map<std::string, std::string> values_by_key(std::string_view text) {
   std::map<std::string, std::string> values;
   add_values(parse_toml(text, "").value_or(toml::table()), "", values);
@@ -43,7 +76,7 @@ std::vector<std::string> changed_keys(std::string_view before, std::string_view 
 std::map<std::string, std::uint64_t> hashes_by_key(std::string_view text) {
   std::map<std::string, std::uint64_t> hashes;
   for (const auto& [key, value] : values_by_key(text))
-    hashes[key] = hash_bytes(value);
+    if (!is_pem_key(key)) hashes[key] = hash_bytes(value);
   return hashes;
 }
 

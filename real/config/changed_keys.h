@@ -1,6 +1,6 @@
 #pragma once
 
-// Compares two versions of a configuration file.
+// Takes the text of a configuration file apart, and compares two versions of it.
 
 #include <algorithm>
 #include <cstdint>
@@ -12,11 +12,21 @@
 
 namespace holdfast::real {
 
+// Returns true for the four keys of [tls] that hold a PEM text or its path, such as "tls.key".
+bool is_pem_key(std::string_view key);
+
+// Returns a configuration that means the same, except that it holds no PEM text of [tls].
+std::string without_pem_texts(const std::string& text);
+
+// Returns the lines of a TOML text.  A string of several lines stays within one element.
+std::vector<std::string> toml_lines(std::string_view text);
+
 // Returns each key of the file with its value, which is written as TOML unless it is a list of
 // tables.
 std::map<std::string, std::string> values_by_key(std::string_view text);
 
-// The same, with a hash in the place of each value.
+// The same, with a hash in the place of each value.  The keys of is_pem_key() are left out, because
+// the result is sent to other machines, and must not depend on where the certificates are kept.
 std::map<std::string, std::uint64_t> hashes_by_key(std::string_view text);
 
 template <typename Value>

@@ -293,8 +293,10 @@ TEST(Config, FilesOfTlsAreFromTheFolderOfTheFile) {
       "/etc/holdfast/m.toml");
   ASSERT_TRUE(config.has_value());
   ASSERT_TRUE(config->tls.has_value());
-  EXPECT_EQ(config->tls->files, (TlsFiles{"/etc/holdfast/c.pem", "/k.pem", "/etc/a.pem"}));
-  EXPECT_EQ(config->tls->client_authority, "/etc/a.pem");
+  EXPECT_EQ(config->tls->pems.certificate.path(), "/etc/holdfast/c.pem");
+  EXPECT_EQ(config->tls->pems.key.path(), "/k.pem");
+  EXPECT_EQ(config->tls->pems.authority.path(), "/etc/a.pem");
+  EXPECT_EQ(config->tls->pems.client_authority.path(), "/etc/a.pem");
   const auto client = config->client_options();
   ASSERT_FALSE(client.has_value());
   EXPECT_THAT(client.error(), HasSubstr("/etc/a.pem: cannot be read"));

@@ -13,10 +13,10 @@ add_custom_command(
 # The daemon: doors for clients, an end, and what operators see.  prometheus-cpp, which is slow to compile, stays in
 # one file.
 holdfast_layer(real_daemon
-  HEADERS certificate_keeper.h contact_log.h crash_watch.h recent_events.h daemon.h http_pages.h status_poller.h metrics.h preflight.h process_figures.h
+  HEADERS certificate_keeper.h contact_log.h crash_watch.h recent_events.h daemon.h directory_facts.h http_pages.h status_poller.h metrics.h preflight.h process_figures.h
           progress_log.h report_failure.h service_runner.h status_json.h surveyor.h systemd.h watchdog.h
   SOURCES
-    certificate_keeper.cc contact_log.cc crash_watch.cc recent_events.cc http_pages.cc status_poller.cc preflight.cc
+    certificate_keeper.cc contact_log.cc crash_watch.cc directory_facts.cc recent_events.cc http_pages.cc status_poller.cc preflight.cc
     process_figures.cc progress_log.cc report_failure.cc service_runner.cc status_json.cc surveyor.cc systemd.cc
     watchdog.cc ${page}
     # Only these need prometheus-cpp.

@@ -115,16 +115,14 @@ void CertificateKeeper::look_at_files() {
 }
 
 CertificateKeeper::Stamp CertificateKeeper::stamp() const {
-  const Certificates::Source source = security_.members->certificates()->source();
+  const TlsPems pems = security_.members->certificates()->source().pems;
   Stamp all;
-  for (const std::string& file : {source.files.certificate,
-                                  source.files.key,
-                                  source.files.authority,
-                                  source.client_authority}) {
+  for (const Pem* const pem :
+       {&pems.certificate, &pems.key, &pems.authority, &pems.client_authority}) {
     struct stat found {};
 
     // A missing file leaves `found` zeroed, so its removal or return counts as a change too.
-    ::stat(file.c_str(), &found);
+    ::stat(pem->file().c_str(), &found);
     all.insert(all.end(),
                {static_cast<std::int64_t>(found.st_ino),
                 found.st_size,

@@ -18,6 +18,7 @@
 #include "real/member/member.h"
 #include "real/member/noted_damage.h"
 #include "real/member/service_mark.h"
+#include "real/wire/descriptor.h"
 #include "real/wire/system_text.h"
 #include "real/wire/tls_care.h"
 
@@ -41,8 +42,8 @@ Said look_at_certificates(const Config& config) {
     return obstacle(ExitCode::kUsage, std::move(why));
   if (const std::string why = why_members_refuse(*security->members); !why.empty()) {
     return obstacle(ExitCode::kUsage,
-                    config.tls->files.certificate + ": the authority in " +
-                        config.tls->files.authority +
+                    config.tls->pems.certificate.name() + ": the authority in " +
+                        config.tls->pems.authority.name() +
                         " did not sign this certificate for a member (" + why +
                         "), so other members and clients refuse this member");
   }
@@ -56,7 +57,8 @@ std::optional<Obstacle> look_at_store(const std::string& path) {
   const auto try_it = [](const fs::path& file, int use) -> std::optional<Obstacle> {
     // A missing file is fine, because a running member removes files at any time.
     if (::access(file.c_str(), use) == 0 || errno == ENOENT) return std::nullopt;
-    const StoreError error{StoreError::Kind::kIo, file.string() + ": " + system_text(errno)};
+    const int code = errno;
+    const StoreError error{StoreError::Kind::kIo, file.string() + ": " + system_text(code), code};
     return Obstacle{ExitCode::kStorage, error.text + "; " + std::string(advice_for(error))};
   };
   if (auto found = try_it(path, R_OK | W_OK | X_OK)) return found;
@@ -80,13 +82,12 @@ int error_of_bind(const Address& address) {
   const std::string port = std::to_string(address.port);
   addrinfo* found = nullptr;
   if (::getaddrinfo(address.host.c_str(), port.c_str(), &hints, &found) != 0) return 0;
-  const int socket = ::socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  const Descriptor socket(::socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0));
   int error = 0;
-  if (socket >= 0) {
+  if (socket.is_open()) {
     const int on = 1;
-    ::setsockopt(socket, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-    if (::bind(socket, found->ai_addr, found->ai_addrlen) != 0) error = errno;
-    ::close(socket);
+    ::setsockopt(socket.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+    if (::bind(socket.get(), found->ai_addr, found->ai_addrlen) != 0) error = errno;
   }
   ::freeaddrinfo(found);
   return error;
@@ -174,18 +175,20 @@ bool is_of_another_user(const std::string& path) {
   return ::stat(path.c_str(), &found) == 0 && found.st_uid != ::geteuid();
 }
 
-Said check_before_start(const Config& config) {
+tl::expected<Clearance, Obstacle> check_before_start(const Config& config) {
   const Said certificates = look_at_certificates(config);
-  if (!certificates) return certificates;
+  if (!certificates) return tl::unexpected(certificates.error());
   if (const std::string& path = config.self->data_directory; is_of_another_user(path)) {
     return obstacle(
         ExitCode::kStorage,
         path + ": belongs to another user; run this check as the user that runs the member");
   }
   const Said directory = look_at_directory(config);
-  if (!directory) return directory;
-  return *certificates + "; " + *directory + look_at_format(config.self->data_directory) +
-         look_at_addresses(config.self->listens());
+  if (!directory) return tl::unexpected(directory.error());
+  const std::string warnings =
+      look_at_format(config.self->data_directory) + look_at_addresses(config.self->listens());
+  return Clearance{.text = *certificates + "; " + *directory + warnings,
+                   .has_warning = !warnings.empty()};
 }
 
 std::string why_foreign(const Config& running, const Config& changed) {
@@ -200,11 +203,8 @@ std::string why_restart_fails(const Config& running,
                               const Config& changed,
                               const MemberExtras& extras) {
   const Config own = with_given_id(changed);
-  // The certificates are checked here only if the new configuration names other files.  Files at
-  // unchanged paths are checked anyway, when the running member reloads them.
-  const bool has_same_files = running.tls && own.tls && running.tls->files == own.tls->files &&
-                              running.tls->client_authority == own.tls->client_authority;
-  if (!has_same_files) {
+  // A member that has certificates checks the new ones anyway, when it reloads them.
+  if (!running.tls || !own.tls) {
     if (const auto security = load_security(own); !security) return security.error();
   }
   if (const std::string& path = own.self->data_directory; path != running.self->data_directory) {

@@ -33,7 +33,7 @@ class PreflightTest : public ::testing::Test {
   // Returns the obstacle, or the code kDone with the summary if there is none.
   Obstacle obstacle() const {
     const auto looked = check_before_start(config_);
-    return looked ? Obstacle{ExitCode::kDone, *looked} : looked.error();
+    return looked ? Obstacle{ExitCode::kDone, looked->text} : looked.error();
   }
 
   TestFolder test_folder_{"preflight"};
@@ -82,16 +82,21 @@ TEST_F(PreflightTest, AnAddressOfAnotherMachineIsWarnedOf) {
 TEST_F(PreflightTest, CertificatesAreReadAndNotOver) {
   TestAuthority authority(root_, "ours");
   const TlsFiles sound = authority.issue("one");
-  config_.tls = Config::Security{sound, TestAuthority(root_, "clients").issue("shop").authority};
+  const Pem clients = Pem::at(TestAuthority(root_, "clients").issue("shop").authority);
+  const auto use = [&](const TlsFiles& files) {
+    config_.tls = Config::Security{TlsPems::of(files)};
+    config_.tls->pems.client_authority = clients;
+  };
+  use(sound);
   EXPECT_THAT(obstacle().text, HasSubstr("certificate valid until 20"));
-  config_.tls->files = authority.issue("two", -60);
+  use(authority.issue("two", -60));
   EXPECT_EQ(obstacle().code, ExitCode::kUsage);
   EXPECT_THAT(obstacle().text, HasSubstr(".two.pem: expired on 20"));
-  config_.tls->files = TestAuthority(root_, "theirs").issue("three");
-  config_.tls->files.authority = sound.authority;
+  use(TestAuthority(root_, "theirs").issue("three"));
+  config_.tls->pems.authority = Pem::at(sound.authority);
   EXPECT_EQ(obstacle().code, ExitCode::kUsage);
   EXPECT_THAT(obstacle().text, HasSubstr("did not sign this certificate"));
-  config_.tls->files.key = root_ + "/none.key";
+  config_.tls->pems.key = Pem::at(root_ + "/none.key");
   EXPECT_EQ(obstacle().code, ExitCode::kUsage);
   EXPECT_THAT(obstacle().text, HasSubstr("none.key"));
 }

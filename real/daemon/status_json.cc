@@ -21,6 +21,16 @@ ordered_json disk_json(const std::optional<DiskStatus>& disk) {
           {"silent_ms", disk->silent.ns() / 1'000'000}};
 }
 
+ordered_json bytes_or_null(std::uint64_t bytes) {
+  return bytes != 0 ? ordered_json(bytes) : nullptr;
+}
+
+ordered_json last_backup_json(const std::optional<protocol_client::LastBackup>& backup) {
+  if (!backup) return nullptr;
+  return {{"end", backup->end.value},
+          {"age_ms", backup->age ? ordered_json(backup->age->ns() / 1'000'000) : nullptr}};
+}
+
 ordered_json links_json(const std::vector<LinkStatus>& links) {
   ordered_json out = ordered_json::array();
   for (const LinkStatus& link : links) {
@@ -58,6 +68,8 @@ ordered_json status_json(const MemberStatus& status) {
       {"repairing", status.is_repairing},
       {"log_time_ahead_ms", status.log_time_ahead_ms},
       {"disk", disk_json(status.disk)},
+      {"log_disk_bytes", bytes_or_null(status.log_disk_bytes)},
+      {"last_backup", last_backup_json(status.last_backup)},
       {"version", status.version},
       {"certificate_expires",
        status.certificate_expires ? ordered_json(*status.certificate_expires) : nullptr},
@@ -119,6 +131,26 @@ ordered_json notices_json(const Survey& found) {
 
 }  // namespace
 
+std::uint64_t log_disk_bytes_of(const Survey& found) {
+  std::uint64_t most = 0;
+  for (const Survey::Row& row : found.rows)
+    if (row.status) most = std::max(most, row.status->log_disk_bytes);
+  return most;
+}
+
+std::optional<protocol_client::LastBackup> last_backup_of(const Survey& found) {
+  std::optional<protocol_client::LastBackup> last;
+  for (const Survey::Row& row : found.rows) {
+    if (!row.status || !row.status->last_backup) continue;
+    // Positions decide first, because they depend on no clock.
+    const protocol_client::LastBackup& told = *row.status->last_backup;
+    if (!last || told.end > last->end ||
+        (told.end == last->end && told.age && (!last->age || *told.age < *last->age)))
+      last = told;
+  }
+  return last;
+}
+
 ordered_json survey_json(const Survey& found, const std::string& cluster) {
   const HealthSummary& health_summary = found.health_summary;
   const bool refused = std::ranges::any_of(
@@ -132,6 +164,8 @@ ordered_json survey_json(const Survey& found, const std::string& cluster) {
                       {"cluster", cluster},
                       {"quorum_votes", health_summary.level != HealthSummary::Level::kStopped},
                       {"appends_refused", refused},
+                      {"log_disk_bytes", bytes_or_null(log_disk_bytes_of(found))},
+                      {"last_backup", last_backup_json(last_backup_of(found))},
                       {"members", ordered_json::array()},
                       {"listeners", ordered_json::array()},
                       {"has_more_listeners", found.has_more_listeners},

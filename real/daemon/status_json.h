@@ -15,6 +15,12 @@ nlohmann::ordered_json status_json(const MemberStatus& status);
 // Returns "coordinator" or "follower".
 std::string_view role_name(MemberRole role);
 
+// Returns the most that the log takes on the disk of a member, or 0 if no member tells.
+std::uint64_t log_disk_bytes_of(const Survey& found);
+
+// Returns the backup that reaches furthest, of those that the members know; of several, the latest.
+std::optional<protocol_client::LastBackup> last_backup_of(const Survey& found);
+
 // Returns the JSON that `holdfast status --json` prints.
 nlohmann::ordered_json survey_json(const Survey& found, const std::string& cluster);
 

@@ -46,16 +46,16 @@ namespace {
 
 namespace fs = std::filesystem;
 
-tl::unexpected<StoreError> fail(StoreError::Kind kind, std::string text) {
-  return tl::unexpected(StoreError{kind, std::move(text)});
+tl::unexpected<StoreError> fail(StoreError::Kind kind, std::string text, int error_number = 0) {
+  return tl::unexpected(StoreError{kind, std::move(text), error_number});
 }
 
 // Makes an error from the errno value `code`, which determines the exit code and the advice.
 tl::unexpected<StoreError> fail(int code, const std::string& what, const char* next = "") {
   if (code == ENOSPC || code == EDQUOT) {
-    return fail(StoreError::Kind::kFull, what + ": " + system_text(code));
+    return fail(StoreError::Kind::kFull, what + ": " + system_text(code), code);
   }
-  return fail(StoreError::Kind::kIo, what + ": " + system_text(code) + next);
+  return fail(StoreError::Kind::kIo, what + ": " + system_text(code) + next, code);
 }
 
 // This file exists while a restore or an import fills the directory.
@@ -68,7 +68,7 @@ bool is_ours(const std::string& name) {
   return name == "lock" || name == "identity" || name == "identity.new" || name == "log" ||
          name == "log.new" || name == "log.damaged" || name == "flight" ||
          name == "flight.crashed" || name == "flight.killed" || name == "ballast" ||
-         name == "listed" || name == kServiceMark || name == "lost+found" ||
+         name == "listed" || name == kServiceMark || name == kLastBackup || name == "lost+found" ||
          name.starts_with("old.");
 }
 
@@ -109,7 +109,9 @@ StoreResult<void> make_directory(const std::string& path) {
                     ", which does not belong in a member's directory; configure a directory for "
                     "this member alone");
   }
-  if (error) return fail(StoreError::Kind::kIo, path + ": cannot be read: " + error.message());
+  if (error)
+    return fail(
+        StoreError::Kind::kIo, path + ": cannot be read: " + error.message(), error.value());
   return {};
 }
 
@@ -205,15 +207,15 @@ StoreResult<std::optional<std::string>> read_file(const std::string& path,
     return fail(
         StoreError::Kind::kIo,
         path + ": cannot be read: " + read_problem(code, kIdentityBytesMax) +
-            (code == EFBIG ? ""
-                           : "; give this user read permission, or check the disk for errors"));
+            (code == EFBIG ? "" : "; give this user read permission, or check the disk for errors"),
+        // For EFBIG the file is too long to be read, which no limit of the machine has caused.
+        code == EFBIG ? 0 : code);
   };
-  const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  if (fd < 0 && errno == ENOENT) return std::nullopt;
-  if (fd < 0) return failed(errno);
-  if (from == From::kDevice) (void)::posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
-  auto content = read_to_end(fd, kIdentityBytesMax);
-  ::close(fd);
+  const Descriptor file = open_descriptor(path, O_RDONLY);
+  if (!file.is_open() && errno == ENOENT) return std::nullopt;
+  if (!file.is_open()) return failed(errno);
+  if (from == From::kDevice) (void)::posix_fadvise(file.get(), 0, 0, POSIX_FADV_DONTNEED);
+  auto content = read_to_end(file.get(), kIdentityBytesMax);
   if (!content) return failed(content.error());
   return std::move(*content);
 }
@@ -459,15 +461,16 @@ StoreResult<DataDirectory> DataDirectory::take(const Config& config) {
   const auto made = check_on_disk(config).and_then([&] { return make_directory(path); });
   if (!made) return tl::unexpected(made.error());
   const std::string lock = path + "/lock";
-  const int fd = ::open(lock.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-  if (fd < 0) {
+  Descriptor held = open_descriptor(lock, O_RDWR | O_CREAT);
+  if (!held.is_open()) {
     const int code = errno;
     return fail(code, lock + ": cannot be opened", "; give this user write permission there");
   }
-  DataDirectory taken(path, identity_of(config), fd);
-  if (::flock(fd, LOCK_EX | LOCK_NB) != 0) {
+  DataDirectory taken(path, identity_of(config), std::move(held));
+  if (::flock(taken.lock_.get(), LOCK_EX | LOCK_NB) != 0) {
     if (errno != EWOULDBLOCK) {
-      return fail(StoreError::Kind::kIo, lock + ": cannot be locked: " + system_text(errno));
+      const int code = errno;
+      return fail(StoreError::Kind::kIo, lock + ": cannot be locked: " + system_text(code), code);
     }
     return fail(StoreError::Kind::kLocked,
                 path + ": in use by another process; stop it (fuser " + lock + " names it) first");
@@ -556,14 +559,17 @@ StoreResult<void> DataDirectory::set_founders(const Membership& founders) {
   return write_identity();
 }
 
-StoreResult<void> DataDirectory::fill(const std::function<StoreResult<void>()>& fill_it) const {
+StoreResult<void> DataDirectory::fill(const std::function<StoreResult<void>()>& fill_it,
+                                      Cleanup cleanup) const {
   const std::string sign = path_ + "/" + kFilling;
   maybe(machine_files().remove(path_ + "/" + kServiceMark) == 0);
   int code = write_file(sign, "");
   if (code == 0) code = machine_files().sync_directory(path_);
   if (code != 0) return fail(code, sign + ": cannot be created");
-  if (auto filled = fill_it(); !filled)
-    return fail(filled.error().kind, filled.error().text + "; then " + refill_advice(path_));
+  if (auto filled = fill_it(); !filled) {
+    if (cleanup == Cleanup::kByOperator) filled.error().text += "; then " + refill_advice(path_);
+    return filled;
+  }
   code = machine_files().remove(sign);
   if (code == 0) code = machine_files().sync_directory(path_);
   if (code != 0) return fail(code, sign + ": cannot be removed");
@@ -580,16 +586,6 @@ StoreResult<void> DataDirectory::write_identity() const {
   return edit_identity(path_, identity_, [this](const std::string& found) {
     return with_version(identity_, std::max(kFormat4, version_in(found)));
   });
-}
-
-DataDirectory::DataDirectory(DataDirectory&& other) noexcept
-    : path_(std::move(other.path_)),
-      identity_(std::move(other.identity_)),
-      lock_(std::exchange(other.lock_, -1)) {}
-
-DataDirectory::~DataDirectory() {
-  // Closing the descriptor releases the lock.  The lock file stays.
-  if (lock_ >= 0) ::close(lock_);
 }
 
 std::optional<NodeId> given_id(const Config& config) {

@@ -2,6 +2,7 @@
 
 // Creates, locks and initialises the data directory of a member.
 
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -11,6 +12,7 @@
 #include "protocol/model/replica_store.h"
 
 #include "real/config/config.h"
+#include "real/wire/descriptor.h"
 
 namespace holdfast::storage {
 class RepairingStore;
@@ -32,9 +34,8 @@ class DataDirectory {
   // others.
   static StoreResult<DataDirectory> take(const Config& config);
 
-  DataDirectory(DataDirectory&& other) noexcept;
+  DataDirectory(DataDirectory&&) = default;
   DataDirectory& operator=(DataDirectory&&) = delete;
-  ~DataDirectory();
 
   const std::string& path() const { return path_; }
 
@@ -48,25 +49,30 @@ class DataDirectory {
   // directory.
   StoreResult<void> set_founders(const Membership& founders);
 
+  // Who removes a half-filled directory.  If the operator does, the error says how.
+  enum class Cleanup : std::uint8_t { kByOperator, kByCaller };
+
   // Calls `fill_it` to fill the empty directory, and then calls mark().  If that fails or is
   // interrupted, take() refuses the directory until it is removed.
-  StoreResult<void> fill(const std::function<StoreResult<void>()>& fill_it) const;
+  StoreResult<void> fill(const std::function<StoreResult<void>()>& fill_it,
+                         Cleanup cleanup = Cleanup::kByOperator) const;
 
   // Durably writes the file `identity` if it does not exist yet.  Call this once the log in the
   // directory has been opened, and is therefore known to belong to this member.
   StoreResult<void> mark() const;
 
  private:
-  DataDirectory(std::string path, std::string identity, int lock)
+  DataDirectory(std::string path, std::string identity, Descriptor lock)
       : path_(std::move(path)),
         identity_(std::move(identity)),
-        lock_(lock) {}
+        lock_(std::move(lock)) {}
 
   StoreResult<void> write_identity() const;
 
   std::string path_;
   std::string identity_;
-  int lock_;
+  // Closing the descriptor releases the lock.  The lock file stays.
+  Descriptor lock_;
 };
 
 // Fails with kForeign if the data directory is on a tmpfs or a ramfs, or would be created there,
@@ -128,6 +134,9 @@ std::vector<std::string> dropped_writes(const ReplicaStore& store);
 // that the member may vote from its first start.  Fails with kForeign, and changes nothing, if the
 // directory already holds this member's records or any other data.  Requires: config.self is set.
 StoreResult<void> initialise(const Config& config);
+
+// The file of the data directory in which a member notes the last backup.
+inline constexpr const char* kLastBackup = "last-backup";
 
 // Returns the size of LevelDB's MANIFEST in the member's directory, or 0 if it cannot be read.
 std::uint64_t manifest_bytes(const Config& config);

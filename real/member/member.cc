@@ -78,8 +78,11 @@ std::string why_open_to_strangers(const Config& config) {
 
 Certificates::Source certificate_source(const Config& config) {
   HOLDFAST_REQUIRE(config.tls.has_value());
-  if (!config.self) return {.files = config.tls->files};
-  return {config.tls->files, config.tls->client_authority, Certificates::WithRoles::kYes};
+  // A member that starts again within its process must not go back to the texts of its first start.
+  TlsPems pems = config.tls->pems.current().value_or(config.tls->pems);
+  if (config.self) return {std::move(pems), Certificates::WithRoles::kYes};
+  pems.client_authority = {};
+  return {std::move(pems)};
 }
 
 tl::expected<Security, std::string> load_security(const Config& config) {
@@ -352,9 +355,7 @@ Member::Damage Member::damage() const {
 
 ExitCode Member::outcome() const {
   if (!failure_) return ExitCode::kDone;
-  const bool has_service_failed =
-      runs_service_ && failure_->text.starts_with("the state machine stopped");
-  return has_service_failed ? ExitCode::kService : exit_code_of(failure_->kind);
+  return runs_service_ ? exit_code_with_service(*failure_) : exit_code_of(failure_->kind);
 }
 
 void Member::act(const std::function<void()>& body) {

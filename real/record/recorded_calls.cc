@@ -187,6 +187,8 @@ std::uint64_t digest_of_answer(const Response& response) {
     of_node.certificate_expires.reset();
     of_node.clock_ms = of_node.log_time_ahead_ms = 0;
     of_node.links.clear();
+    of_node.log_disk_bytes = 0;
+    of_node.last_backup.reset();
     return hash_bytes(encode(Response{response.id, of_node}));
   }
   return hash_bytes(encode(response));

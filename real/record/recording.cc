@@ -10,6 +10,7 @@
 
 #include "protocol/client/codec.h"
 
+#include "real/config/changed_keys.h"
 #include "real/config/host_name.h"
 #include "real/record/recorded_calls.h"
 #include "real/record/recording_file.h"
@@ -298,7 +299,7 @@ tl::expected<std::unique_ptr<Recording>, std::string> Recording::create(const st
   impl->head.set_version(build.version);
   impl->head.set_core(build.core);
   // The host name is expanded now, because the recording may be replayed on another machine.
-  impl->head.set_config(with_host_name(config.text));
+  impl->head.set_config(with_host_name(without_pem_texts(config.text)));
   impl->head.set_config_file(config.file);
   impl->head.set_started(static_cast<std::uint64_t>(::time(nullptr)));
   if (config.node.auto_initialise == AutoInitialise::kOn) impl->head.set_first_start(true);

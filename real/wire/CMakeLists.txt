@@ -1,8 +1,8 @@
 # What a client needs as well: names, frames, TLS.
 holdfast_layer(real_wire
-  HEADERS certificates.h descriptor.h framing.h monotonic.h name_lookup.h os_random.h system_text.h tls.h tls_care.h whole_file.h
+  HEADERS certificates.h descriptor.h framing.h monotonic.h name_lookup.h os_random.h pem.h system_text.h tls.h tls_care.h whole_file.h
   SOURCES
-    framing.cc monotonic.cc name_lookup.cc os_random.cc system_text.cc
+    framing.cc monotonic.cc name_lookup.cc os_random.cc pem.cc system_text.cc
     # Need OpenSSL.
     NEXT_UNIT certificates.cc tls.cc
   DEPS env link

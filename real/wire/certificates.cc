@@ -19,7 +19,6 @@
 #include "protocol/env/hash.h"
 
 #include "real/wire/tls_care.h"
-#include "real/wire/whole_file.h"
 
 namespace holdfast::real {
 namespace {
@@ -33,14 +32,14 @@ constexpr std::int64_t kRenewalSeconds = std::int64_t{30} * 86'400;
 constexpr std::int64_t kEarlySeconds = 60;
 constexpr int kAnyPurpose = 0;
 
-// Reads `file` and returns the result of `parse`, which must return null for invalid text.
+// Reads `pem` and returns the result of `parse`, which must return null for invalid text.
 template <typename Parse>
-auto read_pem(const std::string& file, const std::string& what, Parse parse)
+auto read_pem(const Pem& pem, const std::string& what, Parse parse)
     -> tl::expected<decltype(parse(nullptr)), std::string> {
   const auto refuse = [&](const std::string& why) {
-    return tl::unexpected(file + ": cannot be read as " + what + ": " + why);
+    return tl::unexpected(pem.name() + ": cannot be read as " + what + ": " + why);
   };
-  const auto text = read_whole_file(file, Certificates::kFileBytesMax);
+  const auto text = pem.read();
   if (!text) return refuse(text.error());
   ::ERR_clear_error();
   const std::unique_ptr<BIO, int (*)(BIO*)> in(
@@ -206,9 +205,8 @@ std::string Certificates::Expiry::text(std::int64_t now) const {
          (name.empty() ? "" : " (the certificate of \"" + name + "\")");
 }
 
-auto Certificates::Authorities::read(const std::string& file)
-    -> tl::expected<Authorities, std::string> {
-  auto list = read_pem(file, "the certificates (PEM) of an authority", parse_certificates);
+auto Certificates::Authorities::read(const Pem& pem) -> tl::expected<Authorities, std::string> {
+  auto list = read_pem(pem, "the certificates (PEM) of an authority", parse_certificates);
   if (!list) return tl::unexpected(std::move(list.error()));
   Authorities found{.all = std::move(**list), .store = {::X509_STORE_new(), ::X509_STORE_free}};
   std::map<const X509*, std::size_t, BySubjectAndKey> places;
@@ -216,7 +214,7 @@ auto Certificates::Authorities::read(const std::string& file)
     HOLDFAST_CHECK(::X509_STORE_add_cert(found.store.get(), each.get()) == 1);
     const std::int64_t at = seconds_of(::X509_get0_notAfter(each.get())).value_or(0);
     const auto [place, is_new] = places.try_emplace(each.get(), found.dates.size());
-    if (is_new) found.dates.push_back({at, file, common_name_of(each.get())});
+    if (is_new) found.dates.push_back({at, pem.name(), common_name_of(each.get())});
     Expiry& last = found.dates[place->second];
     last.at = std::max(last.at, at);
   }
@@ -224,23 +222,22 @@ auto Certificates::Authorities::read(const std::string& file)
 }
 
 tl::expected<void, std::string> Certificates::read_files() {
-  const TlsFiles& files = source_.files;
-  auto members = Authorities::read(files.authority);
+  const TlsPems& pems = source_.pems;
+  auto members = Authorities::read(pems.authority);
   if (!members) return tl::unexpected(std::move(members.error()));
-  auto clients = source_.client_authority == files.authority
-                     ? members
-                     : Authorities::read(source_.client_authority);
+  auto clients =
+      pems.client_authority == pems.authority ? members : Authorities::read(pems.client_authority);
   if (!clients) return tl::unexpected(std::move(clients.error()));
-  auto own = read_pem(files.certificate, "a certificate (PEM)", parse_certificates);
+  auto own = read_pem(pems.certificate, "a certificate (PEM)", parse_certificates);
   if (!own) return tl::unexpected(std::move(own.error()));
-  auto key = read_pem(files.key, "the key (PEM) of " + files.certificate, [](BIO* in) {
+  auto key = read_pem(pems.key, "the key (PEM) of " + pems.certificate.name(), [](BIO* in) {
     return std::shared_ptr<EVP_PKEY>(::PEM_read_bio_PrivateKey(in, nullptr, nullptr, nullptr),
                                      ::EVP_PKEY_free);
   });
   if (!key) return tl::unexpected(std::move(key.error()));
   if (::X509_check_private_key((*own)->front().get(), key->get()) != 1) {
-    return tl::unexpected(files.key + ": is not the key of " + files.certificate + ": " +
-                          last_tls_error());
+    return tl::unexpected(pems.key.name() + ": is not the key of " + pems.certificate.name() +
+                          ": " + last_tls_error());
   }
   members_ = std::move(*members);
   clients_ = std::move(*clients);
@@ -251,7 +248,7 @@ tl::expected<void, std::string> Certificates::read_files() {
 }
 
 tl::expected<CertificatesPtr, std::string> Certificates::read(Source source) {
-  if (source.client_authority.empty()) source.client_authority = source.files.authority;
+  if (!source.pems.client_authority.is_set()) source.pems.client_authority = source.pems.authority;
   const std::shared_ptr<Certificates> made(new Certificates(std::move(source)));
   if (auto done = made->read_files(); !done) return tl::unexpected(std::move(done.error()));
   if (made->source_.roles == WithRoles::kNo) return made;
@@ -260,13 +257,14 @@ tl::expected<CertificatesPtr, std::string> Certificates::read(Source source) {
 }
 
 tl::expected<CertificatesPtr, std::string> Certificates::read_again() const {
-  auto made = read(source_);
+  const auto pems = source_.pems.current();
+  if (!pems) return tl::unexpected(pems.error());
+  auto made = read({*pems, source_.roles});
   if (!made) return made;
   if (const std::string why = (*made)->why_untrusted(); !why.empty() && why_untrusted().empty()) {
-    return tl::unexpected(source_.files.certificate + ": the authority in " +
-                          source_.files.authority +
-                          " did not sign this certificate for a member (" + why +
-                          "), so others would refuse this member");
+    return tl::unexpected(pems->certificate.name() + ": the authority in " +
+                          pems->authority.name() + " did not sign this certificate for a member (" +
+                          why + "), so others would refuse this member");
   }
   const std::int64_t now = std::time(nullptr);
   if (auto why = (*made)->why_dates_invalid(now); !why.empty() && why_dates_invalid(now).empty())
@@ -275,18 +273,20 @@ tl::expected<CertificatesPtr, std::string> Certificates::read_again() const {
 }
 
 std::string Certificates::why_unfit_for_roles() const {
-  if (source_.client_authority == source_.files.authority) {
-    return source_.files.authority +
+  if (source_.pems.client_authority == source_.pems.authority) {
+    return source_.pems.authority.name() +
            ": would sign both members and clients, so each client could act as a member; name an "
            "authority of the clients' own in tls.client_authority (docs/operate/access.md)";
   }
   if (members_vouch_for_clients()) {
-    return source_.client_authority + ": the members' authority in " + source_.files.authority +
+    return source_.pems.client_authority.name() + ": the members' authority in " +
+           source_.pems.authority.name() +
            " vouches for all clients, so each could act as a member; name an authority of the "
            "clients' own in tls.client_authority, and tls.authority without it or its root";
   }
   if (bearer_of(pointers_to(own_), pointers_to(own_)) != Bearer::kClient) return "";
-  return source_.client_authority + ": has the authority that signed " + source_.files.certificate +
+  return source_.pems.client_authority.name() + ": has the authority that signed " +
+         source_.pems.certificate.name() +
          ", so this member would count as a client; have the members' authority sign it, and keep "
          "tls.client_authority for clients alone";
 }
@@ -332,7 +332,7 @@ std::string Certificates::why_untrusted() const {
 Expiry Certificates::find_end() const {
   const X509* const leaf = own_.front().get();
   std::vector<Expiry> dates{{seconds_of(::X509_get0_notAfter(leaf)).value_or(0),
-                             source_.files.certificate,
+                             source_.pems.certificate.name(),
                              common_name_of(leaf)}};
   const auto add = [&dates](const std::optional<Expiry>& date) {
     if (date) dates.push_back(*date);
@@ -342,11 +342,11 @@ Expiry Certificates::find_end() const {
   const List chain =
       chain_to(members_.store.get(), own_.front().get(), pointers_to(own_)).value_or(own_);
   for (const auto& link : chain) {
-    add(last_date_of(link.get(), members_.all, source_.files.authority));
+    add(last_date_of(link.get(), members_.all, source_.pems.authority.name()));
     // The expiry date of a root certificate in this machine's own certificate file is left out,
     // because peers ignore a root that is sent to them.
     if (::X509_self_signed(link.get(), 0) != 1)
-      add(last_date_of(link.get(), own_, source_.files.certificate));
+      add(last_date_of(link.get(), own_, source_.pems.certificate.name()));
   }
   for (const Authorities* const authorities : {&members_, &clients_})
     dates.push_back(std::ranges::max(authorities->dates, {}, &Expiry::at));
@@ -359,7 +359,7 @@ std::string Certificates::why_dates_invalid(std::int64_t now) const {
   }
   const std::int64_t begin = seconds_of(::X509_get0_notBefore(own_.front().get())).value_or(0);
   if (begin <= now + kEarlySeconds) return "";
-  return source_.files.certificate + ": is valid only from " + date_text(begin) + ", in " +
+  return source_.pems.certificate.name() + ": is valid only from " + date_text(begin) + ", in " +
          std::to_string(begin - now) + " s, so others refuse it; wait, or correct the clock";
 }
 

@@ -1,9 +1,9 @@
 #pragma once
 
-// A snapshot of the PEM files that the [tls] table of the configuration file names.  It determines
+// A snapshot of the PEM texts that the [tls] table of the configuration file gives.  It determines
 // whether a certificate belongs to a member or a client, and until when connections can be made.
 // All times are Unix seconds.  An authority is a certificate authority, and "our certificate" is
-// the one in TlsFiles::certificate.
+// the one in TlsPems::certificate.
 
 #include <cstdint>
 #include <memory>
@@ -37,20 +37,12 @@ std::optional<Peer> peer_in(std::string_view pem);
 // Immutable, so it may be used on any thread.
 class Certificates {
  public:
-  // The maximum size of each file.  For comparison, a bundle of all public authorities has a
-  // quarter of a MiB.
-  static constexpr std::uint64_t kFileBytesMax = 16 << 20;
-
   // Whether the files are those of a machine that checks roles.  If so, members must be
   // distinguishable from clients, because members may do everything.
   enum class WithRoles : std::uint8_t { kNo, kYes };
 
   struct Source {
-    // `files.authority` is the authority that signs the members' certificates.
-    TlsFiles files;
-    // The file of the authority that signs the clients' certificates.  If empty, `files.authority`
-    // is used.
-    std::string client_authority = {};
+    TlsPems pems;
     WithRoles roles = WithRoles::kNo;
   };
 
@@ -58,6 +50,7 @@ class Certificates {
 
   struct Expiry {
     std::int64_t at = 0;
+    // Pem::name() of the text that has this date.
     std::string file;
     // The common name of the certificate in `file` that expires.
     std::string name;
@@ -74,7 +67,7 @@ class Certificates {
   // members to be distinguished from clients.  The error names the file and what is wrong with it.
   static tl::expected<CertificatesPtr, std::string> read(Source source);
 
-  // Reads the same files again.  In addition to the errors of read(), it fails if peers would
+  // Reads TlsPems::current().  In addition to the errors of read(), it fails if peers would
   // reject the new certificates for a reason that does not apply to the current ones.
   tl::expected<CertificatesPtr, std::string> read_again() const;
 
@@ -136,7 +129,7 @@ class Certificates {
     // date counts.
     std::vector<Expiry> dates;
 
-    static tl::expected<Authorities, std::string> read(const std::string& file);
+    static tl::expected<Authorities, std::string> read(const Pem& pem);
   };
 
   explicit Certificates(Source source) : source_(std::move(source)) {}

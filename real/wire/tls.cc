@@ -136,11 +136,24 @@ tl::expected<std::shared_ptr<SSL_CTX>, std::string> context_of(const Certificate
   for (std::size_t i = 1; is_taken && i < own.size(); ++i)
     is_taken = SSL_CTX_add1_chain_cert(context.get(), own[i].get()) == 1;
   if (is_taken) return context;
-  return tl::unexpected(certificates->source().files.certificate +
+  return tl::unexpected(certificates->source().pems.certificate.name() +
                         ": cannot be used as a certificate: " + last_tls_error());
 }
 
 }  // namespace
+
+TlsPems TlsPems::of(const TlsFiles& files) {
+  return {Pem::at(files.certificate), Pem::at(files.key), Pem::at(files.authority)};
+}
+
+tl::expected<TlsPems, std::string> TlsPems::current() const {
+  if (!read_configuration) return *this;
+  auto now = read_configuration();
+  if (now || certificate.is_inside() || key.is_inside() || authority.is_inside() ||
+      client_authority.is_inside())
+    return now;
+  return *this;
+}
 
 tl::expected<TlsPtr, std::string> Tls::make(const CertificatesPtr& certificates,
                                             Others others,
@@ -153,14 +166,21 @@ tl::expected<TlsPtr, std::string> Tls::make(const CertificatesPtr& certificates,
 }
 
 tl::expected<TlsPtr, std::string> Tls::load(const TlsFiles& files) {
-  return load(files, TlsMode::kRequire, "");
+  return load_pems(TlsPems::of(files));
+}
+
+tl::expected<TlsPtr, std::string> Tls::load_pems(TlsPems pems) {
+  const auto certificates = Certificates::read({std::move(pems)});
+  if (!certificates) return tl::unexpected(certificates.error());
+  return make(*certificates, Others::kMembers, TlsMode::kRequire);
 }
 
 tl::expected<TlsPtr, std::string> Tls::load(const TlsFiles& files,
                                             TlsMode mode,
                                             const std::string& members_authority) {
-  Certificates::Source source{.files = files, .client_authority = files.authority};
-  if (!members_authority.empty()) source.files.authority = members_authority;
+  Certificates::Source source{TlsPems::of(files)};
+  source.pems.client_authority = source.pems.authority;
+  if (!members_authority.empty()) source.pems.authority = Pem::at(members_authority);
   const auto certificates = Certificates::read(std::move(source));
   if (!certificates) return tl::unexpected(certificates.error());
   return make(*certificates,

@@ -9,6 +9,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -19,6 +20,8 @@
 #include <tl/expected.hpp>
 
 #include "protocol/link/peer.h"
+
+#include "real/wire/pem.h"
 
 struct ssl_st;
 struct ssl_ctx_st;
@@ -35,6 +38,24 @@ struct TlsFiles {
   std::string authority;
 
   bool operator==(const TlsFiles&) const = default;
+};
+
+// The PEM texts of one side of a connection, each in a file or inside a configuration.
+struct TlsPems {
+  // These three mean the same as in TlsFiles.  `authority` signs the members' certificates.
+  Pem certificate;
+  Pem key;
+  Pem authority;
+  // The authority that signs the clients' certificates.  If it is not set, `authority` does.
+  Pem client_authority = {};
+  // Returns what the configuration file says now.  Empty if no configuration named the texts.
+  std::function<tl::expected<TlsPems, std::string>()> read_configuration = {};
+
+  static TlsPems of(const TlsFiles& files);
+
+  // Returns the texts that the configuration names now, all from one version of that file.  If it
+  // cannot be read, PEM files stay the same, and a text inside it gives an error.
+  tl::expected<TlsPems, std::string> current() const;
 };
 
 // The stages in which a running cluster moves from plain text to TLS.
@@ -66,6 +87,7 @@ class Tls {
   // Reads `files` and creates a context in mode kRequire.  The error names the file and what is
   // wrong with it.
   static tl::expected<std::shared_ptr<Tls>, std::string> load(const TlsFiles& files);
+  static tl::expected<std::shared_ptr<Tls>, std::string> load_pems(TlsPems pems);
 
   // Creates a context for a port of a member.  If `members_authority` is not empty, certificates
   // signed by the authority in that file are trusted too, and identify members.

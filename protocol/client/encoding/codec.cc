@@ -53,6 +53,7 @@ void print(const TruncateRequest& in, client::Request& out) {
 void print(const StatusRequest& in, client::Request& out) {
   client::StatusRequest& status = *out.mutable_status();
   if (in.before_write) status.set_before_write(true);
+  if (in.backed_up) status.set_backed_up(in.backed_up->value);
 }
 
 void print(const CatchupRequest&, client::Request& out) {
@@ -213,8 +214,10 @@ bool parse(const client::HandOverRequest& in, Request& out) {
 }
 
 bool parse(const client::StatusRequest& in, Request& out) {
-  out.body = StatusRequest{in.before_write()};
-  return whole(in);
+  StatusRequest status{in.before_write()};
+  if (in.has_backed_up()) status.backed_up = Position{in.backed_up()};
+  out.body = status;
+  return whole(in) && is_position(in.backed_up());
 }
 
 bool parse(const client::CatchupRequest& in, Request& out) {
@@ -357,6 +360,10 @@ void print(const MemberStatus& in, client::Response& out) {
     status.add_gaps(number);
   if (!in.refuses_clients.empty())
     status.set_refuses_clients(in.refuses_clients.substr(0, kTextMax));
+  if (in.log_disk_bytes != 0) status.set_log_disk_bytes(in.log_disk_bytes);
+  if (in.last_backup) status.set_backup_end(in.last_backup->end.value);
+  if (in.last_backup && in.last_backup->age)
+    status.set_backup_age_ms(static_cast<std::uint64_t>(in.last_backup->age->ns() / 1'000'000));
   if (in.service) print_service(*in.service, *status.mutable_service());
   if (!in.disk) return;
   client::DiskStatus& disk = *status.mutable_disk();
@@ -514,6 +521,15 @@ bool parse(const client::LinkStatus& in, MemberStatus& out) {
   return true;
 }
 
+bool parse_last_backup(const client::MemberStatus& in, MemberStatus& out) {
+  if (!in.has_backup_end()) return !in.has_backup_age_ms();
+  if (!is_position(in.backup_end()) || in.backup_age_ms() >= kMillisecondsMax) return false;
+  out.last_backup = LastBackup{.end = Position{in.backup_end()}};
+  if (in.has_backup_age_ms())
+    out.last_backup->age = Duration::milliseconds(static_cast<std::int64_t>(in.backup_age_ms()));
+  return true;
+}
+
 bool parse(const client::MemberStatus& in, Response& out) {
   // The member's id is checked only against the upper limit, because a machine that has never voted
   // may report 0 for "no id".
@@ -563,6 +579,8 @@ bool parse(const client::MemberStatus& in, Response& out) {
     status.unheard.push_back(NodeId{static_cast<std::uint8_t>(id)});
   for (const client::LinkStatus& link : in.links())
     if (!parse(link, status)) return false;
+  status.log_disk_bytes = in.log_disk_bytes();
+  if (!parse_last_backup(in, status)) return false;
   if (in.has_disk() && !parse(in.disk(), status)) return false;
   if (in.has_service() && !parse_service(in.service(), status)) return false;
   out.body = std::move(status);
@@ -611,6 +629,9 @@ void leave_out_version_7(client::Response& message) {
   if (message.has_status()) {
     message.mutable_status()->clear_gaps();
     message.mutable_status()->clear_refuses_clients();
+    message.mutable_status()->clear_log_disk_bytes();
+    message.mutable_status()->clear_backup_end();
+    message.mutable_status()->clear_backup_age_ms();
   }
   // An older client would take a lost position for one that is just being truncated, and would ask
   // again for ever.

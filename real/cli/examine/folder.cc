@@ -193,6 +193,8 @@ class Comparison {
                       machine.config.self->reached.address.text()));
     }
     auto keys = real::differing_keys(real::hashes_by_key(machine.config.text), in_use->values);
+    // A machine of 0.4.0 also reports the paths of its PEM files.
+    std::erase_if(keys, real::is_pem_key);
     const bool has_old_list =
         std::erase_if(keys, follows_from_list) != 0 || !lists_present_members(machine.config);
     if (const std::string update =
@@ -247,11 +249,12 @@ class Comparison {
   bool is_accepted(const Holder& holder) {
     const auto& tls = folder_.model().config.tls;
     if (!tls) return true;
-    const std::string why = why_refused(
-        read_setup_file(holder.config.tls->files.certificate).value_or(""),
-        read_setup_file(holder.is_machine() ? tls->files.authority : tls->client_authority)
-            .value_or(""),
-        holder.bearer());
+    const std::string why =
+        why_refused(holder.config.tls->pems.certificate.read().value_or(""),
+                    (holder.is_machine() ? tls->pems.authority : tls->pems.client_authority)
+                        .read()
+                        .value_or(""),
+                    holder.bearer());
     if (why.empty()) return true;
     findings_.push_back(
         {kProblem,
@@ -269,7 +272,7 @@ class Comparison {
     const std::string kind = holder.is_machine() ? "members" : "clients";
     const auto authority = folder_.signer(kind);
     if (!authority || folder_.is_changing_authority(kind)) return;
-    const std::string text = read_setup_file(holder.config.tls->files.certificate).value_or("");
+    const std::string text = holder.config.tls->pems.certificate.read().value_or("");
     const bool has_other_host =
         holder.is_machine() && !is_for_host(text, host_in_certificate(holder));
     if (authority->has_signed(text) && !has_other_host) return;
@@ -289,9 +292,9 @@ class Comparison {
       const auto next = folder_.authority(std::string("members") + ClusterFolder::kNew);
       const auto& tls = folder_.model().config.tls;
       const bool has_round_1 =
-          !next || (tls && next->is_in(read_setup_file(tls->files.authority).value_or("")));
+          !next || (tls && next->is_in(tls->pems.authority.read().value_or("")));
       const bool has_round_2 =
-          !next || (tls && next->has_signed(read_setup_file(tls->files.certificate).value_or("")));
+          !next || (tls && next->has_signed(tls->pems.certificate.read().value_or("")));
       add("certificate",
           "a change of the authorities is under way",
           fmt::format("When all machines and clients have the folder's files, run `holdfast "

@@ -19,6 +19,7 @@
 #include "real/daemon/preflight.h"
 #include "real/member/member.h"
 #include "real/member/noted_damage.h"
+#include "real/wire/descriptor.h"
 #include "real/wire/monotonic.h"
 #include "real/wire/system_text.h"
 #include "real/wire/tls_care.h"
@@ -77,10 +78,10 @@ void examine_modes(const real::Config& config, Findings& findings) {
 
     return ::stat(path.c_str(), &found) == 0 && (found.st_mode & what) != 0;
   };
-  if (config.tls && others_may(config.tls->files.key, S_IROTH)) {
+  if (config.tls && others_may(config.tls->pems.key.file(), S_IROTH)) {
     findings.push_back({kWarning,
                         "permissions",
-                        "every user can read the key " + config.tls->files.key,
+                        "every user can read the key " + config.tls->pems.key.name(),
                         "Remove that permission: chmod o-rwx."});
   }
   for (const std::string& path : {config.file, config.self ? config.self->data_directory : ""}) {
@@ -104,7 +105,7 @@ Finding examine_start(const real::Config& config) {
   if (real::damage_noted_in(config.self->data_directory)) {
     return {kProblem,
             "start",
-            *said,
+            said->text,
             config.repairs_damage ? "Start the member, and check its disk."
                                   : "Start the member once with --repair, and check its disk."};
   }
@@ -113,17 +114,17 @@ Finding examine_start(const real::Config& config) {
           real::last_finding_in(config.self->data_directory, real::wall_clock_ms() - kDayMs)) {
     return {kWarning,
             "start",
-            *said + "; the member has had damage within the last day: " + *finding,
+            said->text + "; the member has had damage within the last day: " + *finding,
             "Check the disk. `holdfast status` says whether the repair has ended."};
   }
-  if (said->find("warning: ") == std::string::npos) return {kFine, "start", *said};
-  return {kWarning, "start", *said, "Give the machine that address, or correct the file."};
+  if (!said->has_warning) return {kFine, "start", said->text};
+  return {kWarning, "start", said->text, "Give the machine that address, or correct the file."};
 }
 
 // Returns the sorted durations of several syncs in `folder`, or an errno value.
 tl::expected<std::vector<Duration>, int> time_syncs(const std::string& folder) {
-  const int file = ::open(folder.c_str(), O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
-  if (file < 0) return tl::unexpected(errno);
+  const real::Descriptor file = real::open_descriptor(folder, O_TMPFILE | O_WRONLY);
+  if (!file.is_open()) return tl::unexpected(errno);
   const std::string block(4096, 'x');
   const Instant end = real::monotonic_now() + kSyncTimeMax;
   std::vector<Duration> times;
@@ -132,11 +133,10 @@ tl::expected<std::vector<Duration>, int> time_syncs(const std::string& folder) {
          (times.empty() || real::monotonic_now() < end)) {
     const Instant began = real::monotonic_now();
     // The block is overwritten in place, as the store does with its write-ahead log.
-    if (::pwrite(file, block.data(), block.size(), 0) < 0 || ::fdatasync(file) != 0)
+    if (::pwrite(file.get(), block.data(), block.size(), 0) < 0 || ::fdatasync(file.get()) != 0)
       problem = errno;
     times.push_back(real::monotonic_now() - began);
   }
-  ::close(file);
   if (problem != 0) return tl::unexpected(problem);
   std::ranges::sort(times);
   return times;

@@ -107,8 +107,8 @@ SetupResult<std::vector<File>> files_of(const Subject& subject,
                           ? authority->sign(subject.common_name)
                           : authority->sign(subject.common_name, folder.names_for(subject.host));
     if (!made) return bad_usage(made.error());
-    const auto members = read_setup_file(model.tls->files.authority);
-    const auto clients = read_setup_file(model.tls->client_authority);
+    const auto members = read_setup_file(model.tls->pems.authority.path());
+    const auto clients = read_setup_file(model.tls->pems.client_authority.path());
     if (!members || !clients) return tl::unexpected((members ? clients : members).error());
     const auto add = [&](const char* key, File file) {
       text.set("tls", key, toml_text(file.path));

@@ -67,7 +67,8 @@ struct Change {
     for (const Holder& holder : folder.holders) {
       const auto& tls = holder.config.tls;
       if (!tls) continue;
-      for (const std::string& path : {tls->files.authority, tls->client_authority}) {
+      for (const std::string& path :
+           {tls->pems.authority.path(), tls->pems.client_authority.path()}) {
         const auto text = edits.text_of(path);
         if (!text) return tl::unexpected(text.error());
         if (auto edited = edit(path, **text); !edited) return edited;
@@ -96,7 +97,7 @@ struct Change {
       return unfit("it has the name of the old one");
     for (const Holder& holder : folder.holders) {
       if (!signs_for(holder)) continue;
-      const std::string text = read_setup_file(holder.config.tls->files.certificate).value_or("");
+      const std::string text = holder.config.tls->pems.certificate.read().value_or("");
       if (!old.has_signed(text) && !next.has_signed(text)) continue;
       const auto trial = next.adopt(text);
       if (!trial) return unfit(trial.error());
@@ -125,12 +126,13 @@ struct Change {
     if (!trusted) return trusted;
     for (const Holder& holder : folder.holders) {
       if (!signs_for(holder)) continue;
-      const auto text = edits.text_of(holder.config.tls->files.certificate);
+      const auto text = edits.text_of(holder.config.tls->pems.certificate.path());
       if (!text) return tl::unexpected(text.error());
       // A certificate of a third authority is the operator's own.
       if (!old.has_signed(**text)) continue;
       const auto adopted = next.adopt(**text);
-      if (!adopted) return bad_usage(holder.config.tls->files.certificate + ": " + adopted.error());
+      if (!adopted)
+        return bad_usage(holder.config.tls->pems.certificate.path() + ": " + adopted.error());
       **text = *adopted;
     }
     return {};
@@ -140,7 +142,7 @@ struct Change {
   SetupResult<void> drop_old(Edits& edits) const {
     for (const Holder& holder : folder.holders) {
       if (!signs_for(holder)) continue;
-      const std::string& path = holder.config.tls->files.certificate;
+      const std::string path = holder.config.tls->pems.certificate.path();
       const std::string text = read_setup_file(path).value_or("");
       if (old.has_signed(text) && !next.has_signed(text))
         return lacks_round(folder, path + " is still from the old authority", 2);
@@ -191,11 +193,10 @@ SetupResult<void> check_machines(const ClusterFolder& folder,
   for (const Holder& holder : folder.holders) {
     if (!holder.is_machine() || !takes_part(folder, holder)) continue;
     const auto in_use = folder.files_at(holder);
-    const auto own =
-        real::Certificates::read({holder.config.tls->files, holder.config.tls->client_authority});
+    const auto own = real::Certificates::read({holder.config.tls->pems});
     if (!own) return bad_usage(own.error());
     // The folder of a machine has lost the old authority only if round 3 has checked it before.
-    const std::string trusted = read_setup_file(holder.config.tls->files.authority).value_or("");
+    const std::string trusted = holder.config.tls->pems.authority.read().value_or("");
     if (round == 3 && !changes.front().old.is_in(trusted)) continue;
     if (!in_use) {
       if (arguments.cuts_off_silent) continue;
@@ -286,7 +287,7 @@ SetupResult<std::vector<Change>> changes_of(const ClusterFolder& folder, int rou
 bool uses_other_certificates(const Holder& machine, const real::MachineFiles& in_use) {
   const auto& tls = machine.config.tls;
   if (!tls || in_use.key.empty()) return false;
-  const auto own = real::Certificates::read({tls->files, tls->client_authority});
+  const auto own = real::Certificates::read({tls->pems});
   return own && (in_use.certificate != (*own)->hash_of_own() ||
                  in_use.authorities != (*own)->hash_of_authorities());
 }

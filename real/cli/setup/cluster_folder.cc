@@ -163,12 +163,12 @@ MachineSteps Holder::steps() const {
 }
 
 MachineSteps Holder::steps_with_key() const {
-  return {config.file, config.cluster, *config.self, config.tls ? config.tls->files.key : ""};
+  return {config.file, config.cluster, *config.self, config.tls ? config.tls->pems.key.path() : ""};
 }
 
 std::optional<real::Peer> Holder::certificate() const {
   if (!config.tls) return std::nullopt;
-  return real::peer_in(read_setup_file(config.tls->files.certificate).value_or(""));
+  return real::peer_in(config.tls->pems.certificate.read().value_or(""));
 }
 
 SetupResult<ClusterFolder> ClusterFolder::read(const std::string& path) {
@@ -313,7 +313,7 @@ SetupResult<Authority> ClusterFolder::signer(const std::string& kind) const {
   auto next = authority(kind + kNew);
   const auto is_signed = [&](const Holder& holder) {
     return holder.config.tls &&
-           next->has_signed(read_setup_file(holder.config.tls->files.certificate).value_or(""));
+           next->has_signed(holder.config.tls->pems.certificate.read().value_or(""));
   };
   return !next || std::ranges::any_of(holders, is_signed) ? next : authority(kind);
 }

@@ -2,23 +2,16 @@
 
 #include <algorithm>
 #include <optional>
-#include <sstream>
 #include <utility>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
 
+#include "real/config/changed_keys.h"
+
 namespace holdfast::tools {
 namespace {
-
-std::vector<std::string> split_lines(const std::string& text) {
-  std::vector<std::string> lines;
-  std::istringstream in(text);
-  for (std::string line; std::getline(in, line);)
-    lines.push_back(line);
-  return lines;
-}
 
 // Returns `line` without its comment, quotes, white space and byte order mark.
 std::string bare_line(const std::string& line) {
@@ -74,7 +67,7 @@ SetupResult<std::vector<real::Config::Member>> members_in(
 
 ConfigText::ConfigText(const real::Config& config)
     : config_(config),
-      lines_(split_lines(config.text)) {}
+      lines_(real::toml_lines(config.text)) {}
 
 ConfigText::Line ConfigText::header_of(std::string_view table) {
   return std::ranges::find_if(lines_, [&](const std::string& line) {
@@ -89,6 +82,17 @@ ConfigText::Line ConfigText::line_of(std::string_view table, std::string_view ke
   while (line != lines_.end() && ++line != lines_.end() && !is_table_header(*line))
     if (bare_line(*line).starts_with(fmt::format("{}=", key))) return line;
   return lines_.end();
+}
+
+std::optional<std::string> ConfigText::get(std::string_view table, std::string_view key) const {
+  auto values = real::values_by_key(fmt::format("{}\n", fmt::join(lines_, "\n")));
+  const auto value =
+      nlohmann::json::parse(values[fmt::format("{}.{}", table, key)], nullptr, false);
+  return value.is_string() ? std::optional(value.get<std::string>()) : std::nullopt;
+}
+
+void ConfigText::set_pem(std::string_view key, std::string_view pem) {
+  add("tls", key, "'''\n" + real::pem_blocks_in(pem) + "'''");
 }
 
 void ConfigText::set(std::string_view table, std::string_view key, const std::string& value) {
@@ -121,7 +125,7 @@ void ConfigText::replace_tables(std::string_view table, const std::string& text)
       --end;
     lines_.erase(first, end);
   }
-  const std::vector<std::string> added = split_lines(text);
+  const std::vector<std::string> added = real::toml_lines(text);
   lines_.insert(lines_.begin() + place, added.begin(), added.end());
 }
 
@@ -149,9 +153,26 @@ SetupResult<File> ConfigText::as_file(const std::filesystem::path& path) const {
   while (text.ends_with("\n\n"))
     text.pop_back();
   const auto parsed = real::parse_config(text, path);
-  if (parsed) return File{path, std::move(text)};
+  if (parsed) return File{path, std::move(text), parsed->tls && parsed->tls->pems.key.is_inside()};
   return bad_usage("nothing was written, because the result would be invalid: " +
                    parsed.error().front().to_text());
+}
+
+SetupResult<File> with_pem_inside(const real::Config& config, const std::filesystem::path& path) {
+  ConfigText text(config);
+  if (!config.tls) return text.as_file(path);
+  const real::TlsPems& pems = config.tls->pems;
+  for (const auto& [key, pem] : {std::pair("certificate", &pems.certificate),
+                                 std::pair("key", &pems.key),
+                                 std::pair("authority", &pems.authority),
+                                 std::pair("client_authority", &pems.client_authority)}) {
+    if (!text.has("tls", key)) continue;
+    const auto read = pem->read();
+    if (!read) return bad_usage(pem->name() + ": cannot be read: " + read.error());
+    if (real::pem_blocks_in(*read).empty()) return bad_usage(pem->name() + ": holds no PEM text");
+    text.set_pem(key, *read);
+  }
+  return text.as_file(path);
 }
 
 }  // namespace holdfast::tools

@@ -3,6 +3,7 @@
 // Changes the text of a configuration, and keeps the rest of it with its comments.  It understands
 // tables under headers with a key on each line, so the caller has to parse the result.
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -33,6 +34,12 @@ class ConfigText {
     return line_of(table, key) != lines_.end();
   }
 
+  // Returns the value of a key that holds a string, which may have several lines.
+  std::optional<std::string> get(std::string_view table, std::string_view key) const;
+
+  // Makes a key of [tls], such as "certificate", hold the PEM blocks of `pem`.
+  void set_pem(std::string_view key, std::string_view pem);
+
   // Gives a key of an existing table this value, which is TOML.  An empty value removes the key.
   void set(std::string_view table, std::string_view key, const std::string& value);
 
@@ -46,6 +53,7 @@ class ConfigText {
   void set_members(const std::vector<real::Config::Member>& members);
 
   // Returns the text as the file `path`, if all changes were made and it is a valid configuration.
+  // The file is secret if the private key is inside.
   SetupResult<File> as_file(const std::filesystem::path& path) const;
 
  private:
@@ -56,9 +64,13 @@ class ConfigText {
   Line line_of(std::string_view table, std::string_view key);
 
   const real::Config& config_;
+  // A string of several lines counts as one line.
   std::vector<std::string> lines_;
   // A table whose header was not found.
   std::string missing_;
 };
+
+// Returns the configuration as the file `path`, with the texts of its PEM files inside.
+SetupResult<File> with_pem_inside(const real::Config& config, const std::filesystem::path& path);
 
 }  // namespace holdfast::tools

@@ -355,7 +355,7 @@ SetupResult<std::string> write_new_cluster(NewClusterArguments arguments) {
     members.emplace_back(folder / file.path,
                          config->cluster,
                          *config->self,
-                         config->tls ? config->tls->files.key : "");
+                         config->tls ? config->tls->pems.key.path() : "");
   }
   for (std::size_t i = 0; i < layout.members(); ++i)
     files.push_back(mark_to_prepare(Layout::folder_of(i)));

@@ -39,7 +39,7 @@ SetupResult<void> renew_authority(const ClusterFolder& folder,
   std::vector<std::string> copies{folder.authority_file(kind)};
   for (const Holder& holder : folder.holders) {
     if (const auto& tls = holder.config.tls)
-      copies.insert(copies.end(), {tls->files.authority, tls->client_authority});
+      copies.insert(copies.end(), {tls->pems.authority.path(), tls->pems.client_authority.path()});
   }
   for (const std::string& copy : copies)
     if (auto updated = update_copy(copy, *renewed, files); !updated) return updated;
@@ -116,7 +116,7 @@ class Renewal {
   }
 
   SetupResult<void> renew(const Holder& holder, const Authority& authority) {
-    const std::string& path = holder.config.tls->files.certificate;
+    const std::string path = holder.config.tls->pems.certificate.path();
     const auto old = read_setup_file(path);
     const auto renewed = authority.renew(old.value_or(""));
     if (!renewed) {
@@ -130,7 +130,8 @@ class Renewal {
   }
 
   SetupResult<void> issue(const Holder& holder, const Authority& authority) {
-    const real::TlsFiles& paths = holder.config.tls->files;
+    const real::TlsPems& pems = holder.config.tls->pems;
+    const real::TlsFiles paths{pems.certificate.path(), pems.key.path(), pems.authority.path()};
     const auto key = arguments_.new_key ? std::string() : read_setup_file(paths.key);
     if (!key || (!arguments_.new_key && key->empty()))
       return bad_usage(paths.key + ": holds no key; add --new-key");

@@ -153,7 +153,8 @@ std::shared_ptr<grpc::ServerCredentials> Credentials::for_server() {
   // gRPC does not start without certificates, so they are read from the files here.  Before the
   // first connection, use() replaces them with certificates that the member has validated.
   const std::lock_guard lock(mutex_);
-  next_ = Certificates::read({config_.tls->files, config_.tls->client_authority}).value_or(nullptr);
+  next_ = Certificates::read({config_.tls->pems.current().value_or(config_.tls->pems)})
+              .value_or(nullptr);
   return std::make_shared<FetchedCredentials>(::grpc_ssl_server_credentials_create_with_options(
       ::grpc_ssl_server_credentials_create_options_using_config_fetcher(
           GRPC_SSL_REQUEST_AND_REQUIRE_CLIENT_CERTIFICATE_AND_VERIFY, fetch, this)));
