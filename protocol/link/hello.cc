@@ -202,8 +202,7 @@ Verdict judge(const Hello& hello, const Hello& own) {
 // Welcome::heir.  Release 0.4.0 does not know that field, and is refused by its version.
 Verdict judge_client(Hello hello, const Peer& peer, const Hello& own, const Heritage& heritage) {
   const Verdict verdict = judge(hello, own);
-  const bool is_machine =
-      hello.sender != NodeId{} || (peer.is_member && heritage.tells_certificates_apart);
+  const bool is_machine = hello.sender != NodeId{} || peer.is_member;
   if (verdict != Verdict::kCluster || is_machine || hello.version_max < kGapsVersion)
     return verdict;
   if (heritage.is_on_trial) return Verdict::kOnTrial;

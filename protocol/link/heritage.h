@@ -20,8 +20,6 @@ struct Heritage {
   // True while the restore can still be undone.  Clients that do not name this very cluster are
   // told to try again.
   bool is_on_trial = false;
-  // False if one authority signs all certificates, so that clients have members' certificates too.
-  bool tells_certificates_apart = true;
 
   bool operator==(const Heritage&) const = default;
 

@@ -457,7 +457,6 @@ class Loader : public ConfigReader {
     config_.log = cluster().log;
     config_.members = cluster().members;
     config_.tls = cluster().tls;
-    config_.heritage.tells_certificates_apart = root()["tls"]["client_authority"].node() != nullptr;
     config_.accepts_clear_text = root()["tls"]["mode"] == "off";
     config_.seeds = cluster().seeds;
     NodeOptions& node = config_.node;

@@ -461,8 +461,7 @@ class Daemon final : public MemberPorts {
            {"next", "no role has changed; use `holdfast roles add` or `holdfast roles set`"}});
     }
     if (options_.reread) options_.reread(*config);
-    heritage_.earlier_ids = config->heritage.earlier_ids;
-    heritage_.is_on_trial = config->heritage.is_on_trial;
+    heritage_ = config->heritage;
     client_port_.set_heritage(heritage_);
     if (endpoint_ != nullptr) endpoint_->set_heritage(heritage_);
     say_warnings(*config, journal_);

@@ -123,7 +123,7 @@ TEST_F(SuccessionTest, AnHeirServesClientsAndNoMachines) {
   Hello own = client;
   own.cluster = 8;
   own.sender = NodeId{1};
-  Heritage heritage{.earlier_ids = {kReplaced}};
+  const Heritage heritage{.earlier_ids = {kReplaced}};
   const Peer member{.name = "", .is_member = true};
   EXPECT_EQ(judge_client(client, {}, own, heritage), Verdict::kWelcome);
   EXPECT_EQ(judge_client(client, {}, own, {}), Verdict::kCluster);
@@ -138,8 +138,6 @@ TEST_F(SuccessionTest, AnHeirServesClientsAndNoMachines) {
   other = client;
   other.log = 2;
   EXPECT_EQ(judge_client(other, {}, own, heritage), Verdict::kLog);
-  heritage.tells_certificates_apart = false;
-  EXPECT_EQ(judge_client(client, member, own, heritage), Verdict::kWelcome);
 
   const Welcome welcome{.version = kClientVersion, .heir = own.cluster};
   EXPECT_EQ(decode_welcome(encode(welcome)), welcome);
