@@ -1,7 +1,12 @@
 # Runs a user's service, a plain class, on the log: commands, sessions, snapshots and comparisons.
 holdfast_layer(service
-  HEADERS answer_digests.h query_round.h records.h replicator.h reports.h service_class.h service_metrics.h service_state.h service_worker.h
-    sessions.h snapshot_streams.h spool.h
-  SOURCES answer_digests.cc records.cc replicator.cc replicator_calls.cc replicator_lead.cc replicator_votes.cc replicator_watch.cc
-    reports.cc service_state.cc sessions.cc spool.cc
+  HEADERS answer_comparison.h answer_digests.h command_intake.h command_results.h log_applier.h
+    log_cursor.h log_snapshots.h outage_watch.h query_round.h query_runner.h records.h replicator.h
+    report_exchange.h reports.h service_class.h service_lead.h service_metrics.h service_setup.h
+    service_state.h service_worker.h sessions.h snapshot_search.h snapshot_streams.h
+    snapshot_writer.h spool.h watched_worker.h
+  SOURCES answer_comparison.cc answer_digests.cc command_intake.cc log_applier.cc log_cursor.cc
+    log_snapshots.cc outage_watch.cc query_runner.cc records.cc replicator.cc report_exchange.cc
+    reports.cc service_lead.cc service_state.cc sessions.cc snapshot_search.cc snapshot_writer.cc
+    spool.cc watched_worker.cc
   DEPS protocol protocol_client link)

@@ -6,6 +6,8 @@
 
 #include <fmt/format.h>
 
+#include "protocol/follower.h"
+
 namespace holdfast::testing {
 namespace {
 
@@ -256,6 +258,7 @@ bool Programs::plant_poison(NodeId survivor) {
 
 bool Programs::expects_stop(NodeId id, std::string_view reason) const {
   const Machine& machine = machines_.at(id);
+  // lint: allow(error-text) this judges whether the message names what the test has planted
   const auto says = [&](std::string_view text) { return reason.find(text) != reason.npos; };
   return says(kPoisonText) || says(kPlainText) || (machine.is_stranger && says(kStrangerName)) ||
          (machine.running == Release::kEarlier && is_way_back_closed_ && says("versions up to"));

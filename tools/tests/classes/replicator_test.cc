@@ -13,6 +13,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest-spi.h>
 
+#include "protocol/service/reports.h"
+
 #include "tools/testing/gtest.h"
 
 namespace holdfast::testing {
