@@ -29,6 +29,7 @@
 #include "properties/facts/verdict.h"
 #include "scenarios/plan/point_counts.h"
 #include "scenarios/plan/run_plan.h"
+#include "scenarios/plan/timeline.h"
 
 namespace holdfast::scenarios {
 
@@ -72,9 +73,9 @@ struct RunResult {
   // The reason why the run is undecided or, after a liveness failure, what each member is waiting
   // for.
   std::string note;
-  // A timeline of the clients' calls and the faults, one per line.  Set only if the run tested a
-  // user's state machine or protocol, and violated a property.
-  std::string story;
+  // A timeline of the clients' calls and the faults.  Set only if the run tested a user's state
+  // machine or protocol, and violated a property.
+  Timeline story;
   // One line for each real file that an executable under test has opened: a hash, and the path.
   std::string real_files;
 };

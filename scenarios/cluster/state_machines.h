@@ -14,6 +14,7 @@
 #include "sim/observer.h"
 
 #include "scenarios/plan/run_plan.h"
+#include "scenarios/plan/timeline.h"
 
 namespace holdfast::protocol_server {
 class Server;
@@ -69,7 +70,7 @@ class StateMachines : public sim::Observer {
 
   // Returns a readable timeline of the run's calls and faults, for the failure report.  Requires: a
   // violation of a property has been reported.
-  virtual std::string story() const = 0;
+  virtual Timeline story() const = 0;
 };
 
 }  // namespace holdfast::scenarios

@@ -17,6 +17,7 @@
 #include "sim/observer.h"
 
 #include "scenarios/plan/run_plan.h"
+#include "scenarios/plan/timeline.h"
 
 namespace holdfast {
 class StackPool;
@@ -55,6 +56,9 @@ struct EventText {
   // False for a line that is only a remark for human readers.  The judges do not see it, and it has
   // no event number.
   bool is_numbered = true;
+  LineKind kind = LineKind::kEvent;
+  // The number of the call that begins or ends here, or 0.
+  std::uint64_t call = 0;
 };
 
 class Subject {
@@ -71,6 +75,9 @@ class Subject {
   // True if the nodes are members of the log.  Otherwise RunPlan::cluster and the log's coverage
   // points have no meaning.
   bool runs_log() const { return kind() != Kind::kProtocol && kind() != Kind::kProgram; }
+
+  // Returns how many machines run only clients of a user's program.  They have the highest ids.
+  virtual int client_machines() const { return 0; }
 
   // Never empty.  The first scenario is the default.
   virtual std::span<const Scenario> scenarios() const = 0;

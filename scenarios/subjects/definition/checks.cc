@@ -68,7 +68,8 @@ std::string excerpt(std::string_view text, std::size_t focus = 0) {
 std::string named(const Call& call) {
   std::string text = "call " + std::to_string(call.number) + " (" + call.name + ' ' + call.key;
   if (call.role == Role::kWrite) return text + ' ' + excerpt(call.input) + ')';
-  if (call.member != NodeId{}) text += " at member " + std::to_string(int{call.member.value});
+  if (call.member != NodeId{})
+    text += std::string(" ") + call.member_words + ' ' + std::to_string(int{call.member.value});
   return text + ')';
 }
 

@@ -78,6 +78,8 @@ struct Call {
   IdempotencyKey given_id = {};
   // True if the model checker has started this attempt as a `retry`.
   bool is_retry = false;
+  // The words with which a message names `member`.  A program's call runs on a client's machine.
+  const char* member_words = "at member";
 };
 
 // The calls of a run, sorted by number.

@@ -4,17 +4,14 @@
 
 #include <fmt/format.h>
 
+#include "protocol/host.h"
+
 #include "sim/plan/keyed_random.h"
 
 namespace holdfast::testing {
 namespace {
 
 constexpr const char* kFolder = "/state";
-// Host::stop() puts this prefix before the user's reason.
-constexpr std::string_view kUserStop = "the state machine stopped: ";
-// A member stays down for this time after the simulator has crashed it at a crash point, a place
-// that the user's code marks with Host::moment().
-constexpr Duration kDown = Duration::milliseconds(20);
 
 // Returns true if the planned crash `strike` fires at the crash point named `moment`.  Strike 1
 // fires at any name, and each higher number at a third of the names, chosen by hash.  So a frequent
@@ -70,7 +67,7 @@ void HostedRun::after_event() {
     object(kKeepsRunning, stopped->first, stopped->second, Site::here());
 }
 
-std::string HostedRun::story() const {
+scenarios::Timeline HostedRun::story() const {
   const properties::Violation& first = cluster_->judge_set().verdict().violations().front();
   const Instant seen = Instant() + Duration::nanoseconds(first.time_ns);
   const bool is_cut = shown_.empty() || ends_at_violation_;
@@ -154,8 +151,10 @@ std::uint64_t HostedRun::disk_errors(NodeId id) const {
 // Reports a violation if the state machine has stopped itself without a reason.  Valid reasons are
 // a disk error since the member's last boot, and those that expects_stop() accepts.
 void HostedRun::on_stop(const sim::TraceEvent& event) {
-  const bool is_own = event.bytes.starts_with(kUserStop);
-  const std::string_view reason = event.bytes.substr(is_own ? kUserStop.size() : 0);
+  const Node* const node = cluster_->node(event.node);
+  const bool is_own = node != nullptr && node->failure()->cause == StoreError::Cause::kStateMachine;
+  const std::string_view reason =
+      event.bytes.substr(is_own ? holdfast::Host::kStopPrefix.size() : 0);
   story_.add_stop(event.at, event.node, reason);
   if (!is_own || disk_errors(event.node) != rooms_.at(event.node).errors_at_boot) return;
   if (expects_stop(event.node, reason)) return cluster_->judge_set().on_storage_fault(event.node);

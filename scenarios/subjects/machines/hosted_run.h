@@ -51,7 +51,7 @@ class HostedRun : public scenarios::StateMachines {
   std::unique_ptr<Host> create_host(NodeId id, Node& node, Files& files) override;
   void begin(scenarios::Cluster& cluster) override;
   void after_event() override;
-  std::string story() const override;
+  scenarios::Timeline story() const override;
 
   void on_event(const sim::TraceEvent& event) override;
 

@@ -1,7 +1,6 @@
 #include "scenarios/subjects/machines/story.h"
 
 #include <algorithm>
-#include <functional>
 #include <utility>
 
 #include <fmt/format.h>
@@ -153,47 +152,43 @@ void Story::on_life(const sim::LifeNote& note) {
   crashes_.erase(crash);
 }
 
-std::string Story::tell(Instant until, const std::set<std::uint64_t>& shown) const {
-  std::vector<const Line*> told;
+scenarios::Timeline Story::tell(Instant until, const std::set<std::uint64_t>& shown) const {
+  using scenarios::LineMark;
+  scenarios::Timeline timeline{.layout = scenarios::Timeline::Layout::kSentences};
+  std::vector<std::uint64_t> clients;
+  std::vector<std::size_t> costs;
   for (const Line& line : lines_) {
-    const bool may_matter = line.at <= until && (!line.is_last || shown.empty());
-    if (shown.contains(line.call) || may_matter) told.push_back(&line);
+    const bool is_shown = shown.contains(line.call);
+    if (!is_shown && (line.at > until || (line.is_last && !shown.empty()))) continue;
+    timeline.lines.push_back(
+        {.at = line.at,
+         .kind = line.call != 0 ? scenarios::LineKind::kCall : scenarios::LineKind::kEvent,
+         .mark = is_shown ? LineMark::kFailure : LineMark::kNone,
+         .words = line.text});
+    clients.push_back(line.client);
+    costs.push_back(is_shown ? 0 : scenarios::kLeaveOut);
   }
-  const std::size_t all = told.size();
-  const auto is_shown = [&](const Line* line) { return shown.contains(line->call); };
+  const std::size_t all = costs.size();
   if (until == Instant::never()) {
-    if (all > kLinesMax) std::erase_if(told, std::not_fn(is_shown));
-  } else if (all > (shown.empty() ? kLinesMax : kTailLines + 1)) {
-    // The timeline is too long.  It is cut after the last line of a call that the failure cites, if
-    // there is one.  The last kTailLines lines up to there are kept.  So are up to kTailLines
-    // earlier lines of the client that made the cited call.
-    if (std::ranges::any_of(told, is_shown))
-      told.erase(std::find_if(told.rbegin(), told.rend(), is_shown).base(), told.end());
-    const std::uint64_t client = is_shown(told.back()) ? told.back()->client : 0;
-    const auto is_of_others = [&](const Line* line) {
-      return client == 0 || line->client != client;
-    };
-    const auto tail = told.end() - std::min(std::ssize(told), std::ptrdiff_t{kTailLines});
-    told.erase(std::remove_if(told.begin(), tail, is_of_others), tail);
-    told.erase(told.begin(),
-               told.end() - std::min(std::ssize(told), std::ptrdiff_t{2 * kTailLines}));
+    timeline.see_more = "shrink the run to see which matter";
+    return all > kLinesMax ? shortened(std::move(timeline), costs, all) : timeline;
   }
-  std::string text;
-  for (const Line* line : told) {
-    const std::int64_t us = line->at.ns() / 1000;
-    text += fmt::format("{:3}.{:06}s {} {}\n",
-                        us / 1'000'000,
-                        us % 1'000'000,
-                        shown.contains(line->call) ? '*' : ' ',
-                        line->text);
+  if (all <= (shown.empty() ? kLinesMax : kTailLines + 1)) return timeline;
+  // The timeline is too long.  It is cut after the last line of a call that the failure cites, if
+  // there is one.  The last kTailLines lines up to there are kept.  So are up to kTailLines earlier
+  // lines of the client that made the cited call.
+  std::size_t end = all;
+  std::uint64_t client = 0;
+  for (std::size_t i = 0; i < all; ++i) {
+    if (timeline.lines[i].mark != LineMark::kFailure) continue;
+    end = i + 1;
+    client = clients[i];
   }
-  if (all > told.size()) {
-    text += fmt::format("  ({} calls and faults are left out: {})\n",
-                        all - told.size(),
-                        until == Instant::never() ? "shrink the run to see which matter"
-                                                  : "replay --trace shows all");
+  for (std::size_t i = 0; i < all; ++i) {
+    const bool matters = i + kTailLines >= end || (client != 0 && clients[i] == client);
+    costs[i] = i < end && matters ? 0 : scenarios::kLeaveOut;
   }
-  return text;
+  return shortened(std::move(timeline), costs, 2 * kTailLines);
 }
 
 }  // namespace holdfast::testing

@@ -10,6 +10,7 @@
 
 #include "sim/observer.h"
 
+#include "scenarios/plan/timeline.h"
 #include "scenarios/subjects/definition/history.h"
 
 namespace holdfast::testing {
@@ -48,7 +49,7 @@ class Story {
 
   // Returns the timeline up to the time `until`.  `shown` holds the numbers of the calls that
   // demonstrate the failure, which are marked with '*'.
-  std::string tell(Instant until, const std::set<std::uint64_t>& shown) const;
+  scenarios::Timeline tell(Instant until, const std::set<std::uint64_t>& shown) const;
 
  private:
   struct Line {

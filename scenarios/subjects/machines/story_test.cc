@@ -24,9 +24,12 @@ TEST(Story, AShortenedTimelineKeepsTheCallsOfTheFailingClient) {
   for (std::uint64_t call = 2; call < 40; ++call)
     story.add_call({}, call, false, "call " + std::to_string(call) + " of client 8", 8);
   story.add_call({}, 40, false, "the failing call of client 7", 7);
-  const std::string text = story.tell({}, {40});
-  EXPECT_NE(text.find("the first call of client 7"), std::string::npos) << text;
-  EXPECT_EQ(text.find("call 2 of client 8"), std::string::npos) << text;
+  const scenarios::Timeline timeline = story.tell({}, {40});
+  ASSERT_EQ(timeline.lines.size(), 10u);
+  EXPECT_EQ(timeline.lines[0].words, "the first call of client 7");
+  EXPECT_EQ(timeline.lines[1].words, "call 32 of client 8");
+  EXPECT_EQ(timeline.lines[1].left_out_before, 30u);
+  EXPECT_EQ(timeline.lines.back().mark, scenarios::LineMark::kFailure);
 }
 
 }  // namespace

@@ -120,21 +120,23 @@ TEST(ProtocolCalls, TheCheckerAppliesTheChecks) {
 
 TEST(ProtocolCalls, ATimelineKeepsWhatTheViolationNamesAndFoldsHeartbeats) {
   const RunSummary summary = search({keeper(), {"early"}}, 200);
-  const std::vector<std::string> lines = timeline_of(summary);
+  const std::vector<scenarios::TimelineLine> lines = timeline_of(summary).lines;
   EXPECT_GT(summary.story.size(), 100u);
-  EXPECT_EQ(lines.size(), 40u);
+  EXPECT_EQ(lines.size(), 39u);
   for (const std::uint64_t call : summary.violation.value().calls) {
-    EXPECT_THAT(lines,
-                ::testing::Contains(::testing::MatchesRegex("\\*.* called .* call " +
-                                                            std::to_string(call) + ":.*")));
+    EXPECT_TRUE(std::ranges::any_of(lines, [&](const scenarios::TimelineLine& line) {
+      return line.mark == scenarios::LineMark::kFailure && line.name == "called" &&
+             line.words.starts_with("call " + std::to_string(call) + ":");
+    })) << call;
   }
   const Protocol protocol = keeper();
   scenarios::RunPlan quiet;
   quiet.world.nodes = 2;
   RunSummary idle = play({protocol}, quiet, Telling::kStory);
   idle.violation.emplace();
-  EXPECT_THAT(timeline_of(idle),
-              ::testing::Contains(::testing::ContainsRegex("delivered +beat .[0-9]{3} times")));
+  EXPECT_TRUE(std::ranges::any_of(timeline_of(idle).lines, [](const scenarios::TimelineLine& line) {
+    return line.name == "frame delivered" && line.words == "beat" && line.times >= 100;
+  }));
 }
 
 TEST(ProtocolLinks, OnlyOrderedOnesKeepTheOrder) {
@@ -169,8 +171,11 @@ TEST(ProtocolPlans, AFaultHitsTheNodeWithTheRole) {
   plan.world.nodes = 2;
   plan.faults = {
       {sim::FaultKind::kRestart, Duration::seconds(1), Duration::seconds(1), sim::Role{}}};
-  EXPECT_THAT(story_lines(play({keeper()}, plan, Telling::kStory), false),
-              ::testing::Contains(::testing::ContainsRegex(" 2  fault begins .* target=keeper")));
+  EXPECT_TRUE(
+      std::ranges::any_of(play({keeper()}, plan, Telling::kStory).story, [](const StoryLine& told) {
+        return told.line.kind == scenarios::LineKind::kFault && told.line.node == kKeeper &&
+               told.line.words.find(" target=keeper") != std::string::npos;
+      }));
 }
 
 }  // namespace

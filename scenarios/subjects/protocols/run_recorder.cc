@@ -1,6 +1,7 @@
 #include "scenarios/subjects/protocols/run_recorder.h"
 
 #include <algorithm>
+#include <charconv>
 #include <exception>
 #include <utility>
 
@@ -11,6 +12,8 @@
 
 namespace holdfast::testing::user {
 namespace {
+
+using scenarios::LineKind;
 
 constexpr std::size_t kBytesShown = 100;
 
@@ -49,6 +52,24 @@ std::string fault_text(const Protocol& protocol, const sim::Fault& fault) {
       text.find(name), name.size(), protocol.roles.at(static_cast<std::size_t>(*role)));
 }
 
+LineKind line_kind_of(EventKind kind, std::string_view name) {
+  if (kind == kUserNote) {
+    if (name == "prints" || name == "ends") return LineKind::kOutput;
+    return name == "crashed_disk" ? LineKind::kUnsynced : LineKind::kNote;
+  }
+  if (kind == kRemarked) return name == "starts" ? LineKind::kLife : LineKind::kRoutine;
+  return name == "crashed" || name == "wiped" ? LineKind::kCrash : LineKind::kEvent;
+}
+
+// Returns N if `details` begins with "call N", and otherwise 0.
+std::uint64_t call_number_in(std::string_view details) {
+  constexpr std::string_view kPrefix = "call ";
+  std::uint64_t number = 0;
+  if (details.starts_with(kPrefix))
+    std::from_chars(details.data() + kPrefix.size(), details.data() + details.size(), number);
+  return number;
+}
+
 }  // namespace
 
 std::string frame_text(const Protocol& protocol, std::string_view bytes) {
@@ -62,22 +83,30 @@ std::string frame_text(const Protocol& protocol, std::string_view bytes) {
 
 scenarios::EventText event_text(const sim::TraceEvent& event) {
   if (event.kind == kThrown) return {"throws", std::string(event.bytes)};
-  if (event.kind == kNewRole) return {"becomes", std::string(event.bytes), false};
+  if (event.kind == kNewRole) return {"becomes", std::string(event.bytes), false, LineKind::kLife};
   const std::string name(event.bytes.substr(0, event.bytes.find(' ')));
   const std::string_view rest = event.bytes.substr(std::min(name.size() + 1, event.bytes.size()));
-  if (event.kind == kUserNote) return {printable(name), printable(rest, 2 * kBytesShown), false};
-  return {name, event.kind == kSaid ? std::string(rest) : printable(rest), event.kind == kSaid};
+  const LineKind kind = line_kind_of(event.kind, name);
+  if (event.kind == kUserNote)
+    return {printable(name), printable(rest, 2 * kBytesShown), false, kind};
+  if (event.kind != kSaid) return {name, printable(rest), false, kind};
+  const std::uint64_t call = name == "called" || name == "answered" ? call_number_in(rest) : 0;
+  if (call == 0) return {name, std::string(rest), true, kind};
+  return {
+      name, std::string(rest), true, name == "called" ? LineKind::kCall : LineKind::kAnswer, call};
 }
 
 void RunRecorder::show(const sim::TraceEvent& event, std::uint64_t call) {
   if (is_watched()) watcher_->on_event(event);
   if (!tells_) return;
   scenarios::EventText text = event_text(event);
-  add({.at = event.at,
-       .node = event.node,
-       .what = std::move(text.name),
-       .text = std::move(text.details),
-       .detail = StoryLine::Event{event.sequence, event.kind, call}});
+  add({.line = {.at = event.at,
+                .node = event.node,
+                .kind = text.kind,
+                .event = event.sequence != 0 ? std::optional(event.sequence) : std::nullopt,
+                .name = std::move(text.name),
+                .words = std::move(text.details)},
+       .detail = StoryLine::Event{event.kind, call}});
 }
 
 void RunRecorder::add(StoryLine line) {
@@ -124,7 +153,7 @@ void RunRecorder::check_calls() {
     violation.at = last.at;
     violation.node = last.node;
   }
-  std::erase_if(account_.story, [&](const StoryLine& line) { return line.at > violation.at; });
+  std::erase_if(account_.story, [&](const StoryLine& each) { return each.line.at > violation.at; });
 }
 
 void RunRecorder::object(Violation violation, std::string_view text) {
@@ -140,7 +169,9 @@ RunSummary RunRecorder::summary_at_crash() const {
   summary.violation = Violation{.event = events_ + 1, .at = at, .node = node};
   if (tells_)
     summary.story.push_back(
-        {at, summary.world_events, node, "fails", "", StoryLine::Event{events_ + 1}});
+        {.line = {.at = at, .node = node, .event = events_ + 1, .name = "fails"},
+         .step = summary.world_events,
+         .detail = StoryLine::Event{}});
   return summary;
 }
 
@@ -177,10 +208,11 @@ void RunRecorder::on_life(const sim::LifeNote& note) {
   if (note.moment == Moment::kStopped) return;
   if (is_watched()) watcher_->on_life(note);
   if (tells_) {
-    add({.at = note.at,
-         .node = note.node,
-         .what = std::string(name_of(note.moment)),
-         .text = fmt::format("boot {}", note.life),
+    add({.line = {.at = note.at,
+                  .node = note.node,
+                  .kind = LineKind::kLife,
+                  .name = std::string(name_of(note.moment)),
+                  .words = fmt::format("boot {}", note.life)},
          .detail = note});
   }
   if (note.moment == Moment::kPowerLost || note.moment == Moment::kKilled)
@@ -192,10 +224,11 @@ void RunRecorder::on_fault(const sim::FaultNote& note) {
   if (is_watched()) watcher_->on_fault(note);
   const bool begins = note.moment == sim::FaultMoment::kBegan;
   if (!tells_ || (!begins && note.moment != sim::FaultMoment::kEnded)) return;
-  add({.at = note.at,
-       .node = note.node,
-       .what = begins ? "fault begins" : "fault ends",
-       .text = fault_text(protocol_, note.fault),
+  add({.line = {.at = note.at,
+                .node = note.node,
+                .kind = begins ? LineKind::kFault : LineKind::kFaultEnd,
+                .name = begins ? "fault begins" : "fault ends",
+                .words = fault_text(protocol_, note.fault)},
        .detail = StoryLine::FaultAt{note.moment, note.fault}});
 }
 
@@ -207,43 +240,18 @@ void RunRecorder::on_heal(Instant at, sim::NodeSet core) {
 void RunRecorder::on_frame(const sim::FrameNote& note) {
   if (is_watched() && watcher_->wants_frames()) watcher_->on_frame(note);
   if (!tells_) return;
-  add({.at = note.at,
-       .node = note.from,
-       .what = "frame " + std::string(name_of(note.moment)),
-       .text = frame_text(protocol_, *note.frame),
-       .detail = StoryLine::FrameAt{note.moment, note.to, note.frame}});
+  add({.line = {.at = note.at,
+                .node = note.from,
+                .to = note.to,
+                .kind = LineKind::kFrame,
+                .name = "frame " + std::string(name_of(note.moment)),
+                .words = frame_text(protocol_, *note.frame)},
+       .detail = StoryLine::FrameAt{note.moment, note.frame}});
 }
 
 void RunRecorder::on_world_event(const sim::EventRecord& record) {
   account_.world_events = record.index + 1;
   if (event_sink_ != nullptr) event_sink_->on_world_event(record);
-}
-
-std::string to_text(const StoryLine& line) {
-  constexpr std::int64_t kSecond = 1'000'000'000;
-  std::string who = line.node == NodeId{} ? "-" : std::to_string(line.node.value);
-  if (const auto* frame = std::get_if<StoryLine::FrameAt>(&line.detail))
-    who += fmt::format(">{}", frame->to.value);
-  const auto* event = std::get_if<StoryLine::Event>(&line.detail);
-  const bool is_numbered = event != nullptr && event->number != 0;
-  std::string text = fmt::format("{:>6}.{:06}s {:>4}  {:<20} {}{}",
-                                 line.at.ns() / kSecond,
-                                 line.at.ns() % kSecond / 1000,
-                                 who,
-                                 line.what,
-                                 is_numbered ? fmt::format("#{} ", event->number) : "",
-                                 line.text);
-  return text.erase(text.find_last_not_of(' ') + 1);
-}
-
-std::vector<std::string> story_lines(const RunSummary& summary, bool whole) {
-  std::vector<std::string> lines;
-  for (const StoryLine& line : summary.story) {
-    const auto* frame = std::get_if<StoryLine::FrameAt>(&line.detail);
-    if (whole || frame == nullptr || frame->moment != sim::FrameMoment::kSent)
-      lines.push_back(to_text(line));
-  }
-  return lines;
 }
 
 }  // namespace holdfast::testing::user

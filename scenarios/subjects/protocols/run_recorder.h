@@ -23,10 +23,9 @@
 
 namespace holdfast::testing::user {
 
+// A line of the timeline, with the details by which timeline.h rates it.
 struct StoryLine {
   struct Event {
-    // The number of the event, counted from 1.  0 for a line that is not passed to the judges.
-    std::uint64_t number = 0;
     // One of the kinds in process_adapter.h.
     EventKind kind = {};
     // The number of the call that begins or ends here, or 0.
@@ -40,18 +39,13 @@ struct StoryLine {
 
   struct FrameAt {
     sim::FrameMoment moment;
-    NodeId to;
     Frame frame;
   };
 
-  Instant at;
+  scenarios::TimelineLine line;
   // The number of world events before this line.  A world event is one event of the simulator's
   // queue, such as a delivery or a timer.
   std::uint64_t step = 0;
-  // The node that the line is about.  For a frame (a network message), this is the sender.
-  NodeId node;
-  std::string what;
-  std::string text;
   std::variant<Event, sim::LifeNote, FaultAt, FrameAt> detail;
 };
 
@@ -170,11 +164,5 @@ scenarios::EventText event_text(const sim::TraceEvent& event);
 // Formats a frame with Protocol::frame_text if the protocol sets that function, and otherwise shows
 // the frame's bytes.
 std::string frame_text(const Protocol& protocol, std::string_view bytes);
-
-std::string to_text(const StoryLine& line);
-
-// Formats the timeline, one line per entry, with the same columns as the trace of the command
-// `replay`.  If `whole` is true, the sending of each frame is listed too.
-std::vector<std::string> story_lines(const RunSummary& summary, bool whole);
 
 }  // namespace holdfast::testing::user

@@ -5,13 +5,15 @@
 #include <map>
 #include <set>
 #include <tuple>
-
-#include <fmt/format.h>
+#include <utility>
 
 #include "scenarios/subjects/protocols/process_adapter.h"
 
 namespace holdfast::testing::user {
 namespace {
+
+using scenarios::LineKind;
+using scenarios::LineMark;
 
 constexpr std::size_t kLinesMax = 40;
 // For each event that a violation's message cites, the timeline also shows a chain of at most this
@@ -35,37 +37,57 @@ enum class Topic : std::uint8_t {
 // times its distance from a line that the violation cites, counted in lines of that Topic.
 constexpr std::array<std::size_t, 9> kCostFactors{1, 3, 8, 3, 3, 3, 12, 12, 20};
 
-Topic topic_of(const StoryLine& line) {
-  if (const auto* frame = std::get_if<StoryLine::FrameAt>(&line.detail))
-    return frame->moment == sim::FrameMoment::kSent ? Topic::kHidden : Topic::kRoutine;
-  if (const auto* fault = std::get_if<StoryLine::FaultAt>(&line.detail)) {
-    // The end of a fault is hidden, because the line for its beginning already gives its duration.
-    if (fault->moment != sim::FaultMoment::kBegan) return Topic::kHidden;
-    return info(fault->fault.kind).fault_class == sim::FaultClass::kCrashes ? Topic::kCrash
-                                                                            : Topic::kFault;
-  }
-  // Lines about a process's start or end (LifeNote) are hidden, because the lines `starts`,
-  // `crashed`, `wiped` and `fault begins` say the same.
-  const auto* event = std::get_if<StoryLine::Event>(&line.detail);
-  if (event == nullptr) return Topic::kHidden;
-  if (event->call != 0) return Topic::kCall;
-  if (event->kind == kUserNote) {
-    if (line.what == "prints" || line.what == "ends") return Topic::kOutput;
-    return line.what == "crashed_disk" ? Topic::kLostOnDisk : Topic::kNote;
-  }
-  if (event->kind == kNewRole) return Topic::kRole;
-  if (event->kind == kRemarked) return line.what == "starts" ? Topic::kRole : Topic::kRoutine;
-  return line.what == "crashed" || line.what == "wiped" ? Topic::kCrash : Topic::kObservation;
+bool is_sending(const StoryLine& told) {
+  const auto* frame = std::get_if<StoryLine::FrameAt>(&told.detail);
+  return frame != nullptr && frame->moment == sim::FrameMoment::kSent;
 }
 
-// Returns true if `earlier` began what `line` completes: the delivery of a frame, or a save.
-bool begins(const StoryLine& earlier, const StoryLine& line) {
-  if (earlier.node != line.node) return false;
+Topic topic_of(const StoryLine& told) {
+  // Lines about a process's start or end (LifeNote) are hidden, because the lines `starts`,
+  // `crashed`, `wiped` and `fault begins` say the same.
+  if (is_sending(told) || std::holds_alternative<sim::LifeNote>(told.detail)) return Topic::kHidden;
+  switch (told.line.kind) {
+    case LineKind::kFault: {
+      const sim::FaultKind fault = std::get<StoryLine::FaultAt>(told.detail).fault.kind;
+      return info(fault).fault_class == sim::FaultClass::kCrashes ? Topic::kCrash : Topic::kFault;
+    }
+    // The end of a fault is hidden, because the line for its beginning already gives its duration.
+    case LineKind::kFaultEnd:
+    case LineKind::kPoint:
+      return Topic::kHidden;
+    case LineKind::kCall:
+    case LineKind::kAnswer:
+      return Topic::kCall;
+    case LineKind::kLife:
+      return Topic::kRole;
+    case LineKind::kCrash:
+      return Topic::kCrash;
+    case LineKind::kUnsynced:
+      return Topic::kLostOnDisk;
+    case LineKind::kOutput:
+      return Topic::kOutput;
+    case LineKind::kNote:
+      return Topic::kNote;
+    case LineKind::kCommit:
+    case LineKind::kExchange:
+    case LineKind::kFrame:
+    case LineKind::kRoutine:
+      return Topic::kRoutine;
+    case LineKind::kEvent:
+      return Topic::kObservation;
+  }
+  return Topic::kHidden;
+}
+
+// Returns true if `earlier` began what `later` completes: the delivery of a frame, or a save.
+bool begins(const StoryLine& earlier, const StoryLine& later) {
+  if (earlier.line.node != later.line.node) return false;
   const auto* sent = std::get_if<StoryLine::FrameAt>(&earlier.detail);
-  const auto* got = std::get_if<StoryLine::FrameAt>(&line.detail);
+  const auto* got = std::get_if<StoryLine::FrameAt>(&later.detail);
   if (sent != nullptr && got != nullptr)
     return sent->moment == sim::FrameMoment::kSent && sent->frame == got->frame;
-  return earlier.what == "saves" && line.what == "saved" && earlier.text == line.text;
+  return earlier.line.name == "saves" && later.line.name == "saved" &&
+         earlier.line.words == later.line.words;
 }
 
 class Selection {
@@ -80,31 +102,27 @@ class Selection {
     prefer_lines_during_named_calls();
   }
 
-  std::vector<std::string> lines() const {
-    std::vector<std::size_t> chosen;
-    for (std::size_t i = rows_.size(); i-- > 0;)
-      if (rows_[i].topic != Topic::kHidden) chosen.push_back(i);
-    std::vector<std::string> lines;
-    if (chosen.size() > kLinesMax) {
-      lines.push_back(
-          fmt::format(" ... lines left out: {} (--trace shows all); > led to a marked line",
-                      chosen.size() - kLinesMax + 1));
-      std::ranges::stable_sort(chosen, {}, [&](std::size_t i) { return rows_[i].cost; });
-      chosen.resize(kLinesMax - 1);
+  scenarios::Timeline timeline() const {
+    scenarios::Timeline all{.layout = scenarios::Timeline::Layout::kMarkedTrace,
+                            .see_more = "--trace shows all"};
+    std::vector<std::size_t> costs;
+    for (std::size_t i = 0; i < rows_.size(); ++i) {
+      if (rows_[i].topic == Topic::kHidden) continue;
+      scenarios::TimelineLine& line = all.lines.emplace_back(story_[i].line);
+      line.mark = rows_[i].mark;
+      line.times = rows_[i].times;
+      costs.push_back(rows_[i].cost);
     }
-    std::ranges::sort(chosen);
-    for (const std::size_t i : chosen) {
-      lines.push_back(rows_[i].mark + to_text(story_[i]));
-      if (rows_[i].times > 1) lines.back() += fmt::format(" ({} times)", rows_[i].times);
-    }
-    return lines;
+    if (costs.size() <= kLinesMax) return all;
+    // One of the lines says how many are left out.
+    return shortened(std::move(all), costs, kLinesMax - 1);
   }
 
  private:
   struct Row {
     Topic topic = Topic::kHidden;
-    char mark = ' ';
-    std::size_t cost = SIZE_MAX;
+    LineMark mark = LineMark::kNone;
+    std::size_t cost = scenarios::kLeaveOut - 1;
     std::size_t times = 1;
     // If true, the lines near this one are preferred when a long timeline is shortened.
     bool is_anchor = false;
@@ -117,17 +135,17 @@ class Selection {
       events.insert(text.substr(at + 1, text.find_first_not_of("0123456789", at + 1) - at - 1));
     for (std::size_t i = 0; i < story_.size(); ++i) {
       const auto* event = std::get_if<StoryLine::Event>(&story_[i].detail);
-      if (event == nullptr || event->number == 0) continue;
-      if (!events.contains(std::to_string(event->number)) &&
+      if (event == nullptr || !story_[i].line.event) continue;
+      if (!events.contains(std::to_string(*story_[i].line.event)) &&
           std::ranges::count(violation.calls, event->call) == 0)
         continue;
       // A shortened timeline prefers the lines near a cited line (`is_anchor`).  The line that ends
       // a cited call is an exception, because the last seconds of a stuck run only repeat earlier
       // ones.
       rows_[i] = {.topic = rows_[i].topic,
-                  .mark = '*',
+                  .mark = LineMark::kFailure,
                   .cost = 0,
-                  .is_anchor = story_[i].what != "ended" || violation.calls.empty()};
+                  .is_anchor = story_[i].line.name != "ended" || violation.calls.empty()};
       mark_causes(i, 1);
     }
   }
@@ -138,7 +156,7 @@ class Selection {
     while (at > 0 && story_[at - 1].step == story_[at].step)
       --at;
     Row& input = rows_[at];
-    if (input.mark == ' ') input.mark = '>';
+    if (input.mark == LineMark::kNone) input.mark = LineMark::kCause;
     input.cost = std::min(input.cost, depth * depth);
     for (std::size_t i = at; depth < kCauseSteps && i-- > 0;)
       if (begins(story_[i], story_[at])) return mark_causes(i, depth + 1);
@@ -148,11 +166,10 @@ class Selection {
     std::map<std::tuple<NodeId, NodeId, std::string>, std::size_t> last;
     for (std::size_t i = 0; i < story_.size(); ++i) {
       if (rows_[i].topic == Topic::kCrash) last.clear();
-      if (rows_[i].topic != Topic::kRoutine || rows_[i].mark != ' ') continue;
-      const StoryLine& line = story_[i];
-      const auto* frame = std::get_if<StoryLine::FrameAt>(&line.detail);
+      if (rows_[i].topic != Topic::kRoutine || rows_[i].mark != LineMark::kNone) continue;
+      const scenarios::TimelineLine& line = story_[i].line;
       const auto [first, is_new] =
-          last.try_emplace({line.node, frame ? frame->to : NodeId{}, line.what + line.text}, i);
+          last.try_emplace({line.node, line.to, line.name + line.words}, i);
       if (is_new) continue;
       ++rows_[first->second].times;
       rows_[i].topic = Topic::kHidden;
@@ -163,7 +180,8 @@ class Selection {
     int open = 0;
     for (std::size_t i = 0; i < story_.size(); ++i) {
       Row& row = rows_[i];
-      if (row.mark == '*' && row.topic == Topic::kCall) open += story_[i].what == "called" ? 1 : -1;
+      if (row.mark == LineMark::kFailure && row.topic == Topic::kCall)
+        open += story_[i].line.kind == LineKind::kCall ? 1 : -1;
       if (open > 0 && row.topic == Topic::kNote) row.cost = 1 + row.cost / 4;
     }
   }
@@ -188,8 +206,15 @@ class Selection {
 
 }  // namespace
 
-std::vector<std::string> timeline_of(const RunSummary& summary) {
-  return Selection(summary).lines();
+scenarios::Timeline timeline_of(const RunSummary& summary) {
+  return Selection(summary).timeline();
+}
+
+scenarios::Timeline whole_timeline_of(const RunSummary& summary, SentFrames sent_frames) {
+  scenarios::Timeline timeline{.see_more = "--trace shows all"};
+  for (const StoryLine& told : summary.story)
+    if (sent_frames == SentFrames::kShown || !is_sending(told)) timeline.lines.push_back(told.line);
+  return timeline;
 }
 
 }  // namespace holdfast::testing::user

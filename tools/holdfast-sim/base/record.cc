@@ -9,6 +9,7 @@
 
 #include "properties/facts/verdict.h"
 #include "properties/safety/no_abort.h"
+#include "tools/holdfast-sim/base/timeline_text.h"
 
 namespace holdfast::tools {
 namespace {
@@ -32,6 +33,8 @@ class Writer {
     bytes_.append(value);
   }
 
+  void timeline(const scenarios::Timeline& value) { text(pack_timeline(value)); }
+
   std::string take() { return std::move(bytes_); }
 
  private:
@@ -53,6 +56,12 @@ class Reader {
     std::size_t size = 0;
     plain(size);
     if (take(size)) value.assign(taken_);
+  }
+
+  void timeline(scenarios::Timeline& value) {
+    std::string packed;
+    text(packed);
+    value = unpack_timeline(packed);
   }
 
   bool good() const { return good_; }
@@ -109,7 +118,8 @@ void each_field_of_record(Stream& stream, Record& record) {
   stream.plain(record.seed);
   stream.plain(record.figures);
   stream.text(record.note);
-  stream.text(record.story);
+  stream.timeline(record.story);
+  stream.timeline(record.events);
   stream.text(record.divergence);
   stream.text(record.crash);
   stream.text(record.invalid);
@@ -224,7 +234,9 @@ std::optional<CrashContext> take_crash_context(std::string& text) {
   std::istringstream in(text.substr(at + kCrashContextMark.size()));
   if (!(in >> context.event >> context.time_ns >> context.node >> context.place))
     return std::nullopt;
-  std::getline(in.ignore(), context.timeline, '\0');
+  std::string packed;
+  std::getline(in.ignore(), packed, '\0');
+  context.timeline = unpack_timeline(packed);
   text.erase(at);
   return context;
 }
@@ -233,7 +245,8 @@ std::optional<CrashContext> take_crash_context(std::string& text) {
 
 std::string to_text(const CrashContext& context) {
   const auto& [event, time_ns, node, place, timeline] = context;
-  return fmt::format("{}{} {} {} {}\n{}", kCrashContextMark, event, time_ns, node, place, timeline);
+  return fmt::format(
+      "{}{} {} {} {}\n{}", kCrashContextMark, event, time_ns, node, place, pack_timeline(timeline));
 }
 
 SeedRecord record_of_death(std::uint64_t seed,

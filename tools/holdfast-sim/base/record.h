@@ -81,7 +81,9 @@ struct SeedRecord {
   std::string note;
   // When a user's state machine is tested: a readable list of the run's calls and faults.  See
   // scenarios::RunResult::story.
-  std::string story;
+  scenarios::Timeline story;
+  // The events of the run, if the caller has asked the worker for them (explain/plan_runner.h).
+  scenarios::Timeline events;
   // If not empty, a repetition of the run differed from the first run, and this text says how.
   std::string divergence;
   // If not empty, the process that executed the run died, and this text says how.
@@ -93,8 +95,8 @@ struct SeedRecord {
   std::string trail;
   // See scenarios::RunResult::real_files.
   std::string real_files;
-  // Additional text that the worker passes back to its caller, such as the trace of a replayed or
-  // minimised run.
+  // Additional text that the worker passes back to its caller, such as where a replayed run
+  // differs from its recording.
   std::string telling;
   // The text that the run wrote to standard error.
   std::string output;
@@ -125,7 +127,7 @@ struct CrashContext {
   unsigned node = 0;
   // The code that failed, as one word.  Crashes at different places are different failures.
   std::string place;
-  std::string timeline;
+  scenarios::Timeline timeline;
 };
 
 // If this text ends a process's standard error, record_of_death() takes the context from it.

@@ -12,6 +12,7 @@
 
 #include "scenarios/log_subject.h"
 #include "tools/holdfast-sim/base/print.h"
+#include "tools/holdfast-sim/base/timeline_text.h"
 
 namespace holdfast::tools {
 namespace {
@@ -196,7 +197,7 @@ std::string account_of(const SeedRecord& record, int exit_code) {
   if (others > kShown) text += fmt::format("  and {} more violations\n", others - kShown);
   if (!record.note.empty()) text += indented(record.note, "  ");
   if (!record.story.empty())
-    text += "  timeline (* marks the failure)\n" + indented(record.story, "  ");
+    text += "  timeline (* marks the failure)\n" + indented(timeline_text(record.story), "  ");
   return text;
 }
 

@@ -1,13 +1,13 @@
 #pragma once
 
-// Prints the trace of a simulated run: one line for each protocol event (protocol/model/events.h),
-// frame (message between nodes), fault, boot and crash.
+// Produces the trace of a simulated run: one line for each protocol event
+// (protocol/model/events.h), frame (message between nodes), fault, boot and crash.
 
 #include <cstdint>
-#include <cstdio>
+#include <functional>
 #include <optional>
 #include <string>
-#include <string_view>
+#include <utility>
 
 #include "protocol/codec/codec.h"
 
@@ -33,11 +33,11 @@ struct TraceFilter {
 
 class Trace final : public sim::Observer {
  public:
-  // Writes the trace to `out`, which must outlive this object.
-  Trace(std::FILE* out,
+  // Passes each line to `take`.
+  Trace(std::function<void(scenarios::TimelineLine)> take,
         const TraceFilter& filter,
         const scenarios::Subject& tested = scenarios::log_subject())
-      : out_(out),
+      : take_(std::move(take)),
         filter_(filter),
         tested_(tested) {}
 
@@ -53,9 +53,9 @@ class Trace final : public sim::Observer {
 
  private:
   bool shows(NodeId node, const Topic& subject) const;
-  void line(Instant at, const std::string& who, const std::string& what, const std::string& text);
+  void add(scenarios::TimelineLine line);
 
-  std::FILE* out_;
+  std::function<void(scenarios::TimelineLine)> take_;
   TraceFilter filter_;
   const scenarios::Subject& tested_;
   bool over_ = false;
@@ -65,7 +65,11 @@ class Trace final : public sim::Observer {
   Codec codec_;
 };
 
-// Returns the trace's name for a stage of a fault, such as "fault begins".
-std::string_view moment_text(sim::FaultMoment moment);
+// These return the line that the trace has for an event, a boot or crash, a fault, and the healing
+// of the members `core`.
+scenarios::TimelineLine trace_line(const sim::TraceEvent& event, const scenarios::Subject& tested);
+scenarios::TimelineLine trace_line(const sim::LifeNote& note);
+scenarios::TimelineLine trace_line(const sim::FaultNote& note);
+scenarios::TimelineLine trace_line(Instant at, sim::NodeSet core);
 
 }  // namespace holdfast::tools

@@ -11,6 +11,7 @@
 #include "tools/holdfast-sim/base/load.h"
 #include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/base/text.h"
+#include "tools/holdfast-sim/base/timeline_text.h"
 #include "tools/holdfast-sim/explain/plan_runner.h"
 
 namespace holdfast::tools {
@@ -19,23 +20,17 @@ namespace {
 constexpr int kExitDiffer = 1;
 constexpr std::size_t kBefore = 5;
 
-// Returns a line of a trace, without its time if `ignore_times` is set.
-std::string_view content_of(const std::string& line, bool ignore_times) {
-  const std::size_t end = ignore_times ? line.find('s') : std::string::npos;
-  return std::string_view(line).substr(end == std::string::npos ? 0 : end + 1);
-}
-
-std::string line_or_end(const std::vector<std::string>& lines, std::size_t at) {
-  return at < lines.size() ? lines[at] : "  (end of the run)";
+std::string line_or_end(const std::vector<scenarios::TimelineLine>& lines, std::size_t at) {
+  return at < lines.size() ? line_text(lines[at]) : "  (end of the run)";
 }
 
 void print_parting(const DiffCommand& command,
-                   const std::vector<std::string>& first,
-                   const std::vector<std::string>& second,
+                   const std::vector<scenarios::TimelineLine>& first,
+                   const std::vector<scenarios::TimelineLine>& second,
                    std::size_t at) {
   print_text("the runs differ after {}\n", count_text(at, "equal line"));
   for (std::size_t i = at - std::min(at, kBefore); i < at; ++i)
-    print_text("  {}\n", first[i]);
+    print_text("  {}\n", line_text(first[i]));
   print_text("{}:\n  {}\n{}:\n  {}\n",
              command.first,
              line_or_end(first, at),
@@ -67,10 +62,10 @@ int diff_command(const DiffCommand& command) {
                                 i == 0 ? command.first : command.second,
                                 records[i].crash));
   }
-  const std::vector<std::string> first = split_lines(records[0].telling);
-  const std::vector<std::string> second = split_lines(records[1].telling);
-  const auto same = [&](const std::string& a, const std::string& b) {
-    return content_of(a, command.ignore_times) == content_of(b, command.ignore_times);
+  const std::vector<scenarios::TimelineLine>& first = records[0].events.lines;
+  const std::vector<scenarios::TimelineLine>& second = records[1].events.lines;
+  const auto same = [&](const scenarios::TimelineLine& a, const scenarios::TimelineLine& b) {
+    return command.ignore_times ? is_same_event(a, b) : line_text(a) == line_text(b);
   };
   const auto at =
       static_cast<std::size_t>(std::ranges::mismatch(first, second, same).in1 - first.begin());

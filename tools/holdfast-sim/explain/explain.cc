@@ -1,10 +1,8 @@
 #include "tools/holdfast-sim/explain/explain.h"
 
 #include <algorithm>
-#include <cstdio>
 #include <optional>
 #include <set>
-#include <string_view>
 #include <vector>
 
 #include <fmt/format.h>
@@ -12,6 +10,7 @@
 #include "scenarios/log_subject.h"
 #include "scenarios/plan/plan_items.h"
 #include "tools/holdfast-sim/base/text.h"
+#include "tools/holdfast-sim/base/timeline_text.h"
 
 namespace holdfast::tools {
 namespace {
@@ -119,7 +118,7 @@ class Explanation {
     if (!played || !played->crash.empty()) return;
     const auto point = failure_point(*played);
     if (!point || point->event > kEventsMax) return;
-    told_ = split_lines(played->telling);
+    told_ = played->events.lines;
     times_ = times_of(told_);
     if (times_.empty()) return;
     text_ +=
@@ -180,28 +179,20 @@ class Explanation {
   // Returns the last line of the timeline that has this time.
   std::string line_at(Duration time) const {
     std::string found;
-    for (const std::string& line : told_)
-      if (time_of(line) == time) found = line;
+    for (const scenarios::TimelineLine& line : told_)
+      if (time_of(line) == time) found = line_text(line);
     return found;
   }
 
-  static std::optional<Duration> time_of(const std::string& line) {
-    double seconds = 0;
-    if (std::sscanf(line.c_str(), " %lfs", &seconds) != 1) return std::nullopt;
-    return Duration::microseconds(static_cast<std::int64_t>(seconds * 1e6 + 0.5));
+  // Returns the time as it is printed, so that a user can type it into a plan file.
+  static Duration time_of(const scenarios::TimelineLine& line) {
+    return Duration::microseconds(line.at.ns() / 1000);
   }
 
-  // Returns a line of a timeline without its time, so that two runs' lines compare equal if the
-  // same event merely happens at different times.
-  static std::string_view what_of(const std::string& line) {
-    const std::size_t end = line.find('s');
-    return std::string_view(line).substr(end == std::string::npos ? 0 : end + 1);
-  }
-
-  static std::vector<Duration> times_of(const std::vector<std::string>& lines) {
+  static std::vector<Duration> times_of(const std::vector<scenarios::TimelineLine>& lines) {
     std::set<std::int64_t> times;
-    for (const std::string& line : lines)
-      if (const auto time = time_of(line)) times.insert(time->ns());
+    for (const scenarios::TimelineLine& line : lines)
+      times.insert(time_of(line).ns());
     std::vector<Duration> all;
     for (const std::int64_t ns : times)
       all.push_back(Duration::nanoseconds(ns));
@@ -217,23 +208,20 @@ class Explanation {
     const auto records = plan_runner_.play_all(plans, PlanRunner::Until::kViolationTold);
     std::size_t best = records.size();
     std::size_t longest = 0;
-    std::vector<std::string> lines;
     for (std::size_t i = 0; i < records.size(); ++i) {
       if (records[i].failed()) continue;
-      std::vector<std::string> other = split_lines(records[i].telling);
       const auto parting =
-          std::ranges::mismatch(told_, other, {}, what_of, what_of).in1 - told_.begin();
+          std::ranges::mismatch(told_, records[i].events.lines, is_same_event).in1 - told_.begin();
       if (best != records.size() && static_cast<std::size_t>(parting) <= longest) continue;
       best = i;
       longest = static_cast<std::size_t>(parting);
-      lines = std::move(other);
     }
     if (best == records.size()) return;
     text_ += "the nearest run that passes: " + passing_[best].how + "\n";
-    const auto at = [&](const std::vector<std::string>& all) {
-      return longest < all.size() ? all[longest] : std::string("  (end of the run)");
+    const auto at = [&](const std::vector<scenarios::TimelineLine>& all) {
+      return longest < all.size() ? line_text(all[longest]) : std::string("  (end of the run)");
     };
-    text_ += "  fails: " + at(told_) + "\n  passes:" + at(lines) + "\n";
+    text_ += "  fails: " + at(told_) + "\n  passes:" + at(records[best].events.lines) + "\n";
   }
 
   const RunPlan& plan_;
@@ -243,7 +231,7 @@ class Explanation {
   // `is_frequent_` is true if at least a quarter of the reruns with other random choices fail too.
   // Only then is a fault reported as necessary when no rerun fails without it.
   bool is_frequent_ = false;
-  std::vector<std::string> told_;
+  std::vector<scenarios::TimelineLine> told_;
   std::vector<Duration> times_;
   std::vector<Passing> passing_;
 };

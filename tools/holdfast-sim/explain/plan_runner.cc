@@ -1,8 +1,6 @@
 #include "tools/holdfast-sim/explain/plan_runner.h"
 
 #include <chrono>
-#include <cstdio>
-#include <cstdlib>
 #include <utility>
 
 #include "real/program/interrupt.h"
@@ -22,8 +20,6 @@ using scenarios::ShrinkCandidates;
 constexpr Duration kTick = Duration::milliseconds(100);
 // A run that takes longer than this is assumed to hang, and its worker is killed.
 constexpr Duration kPatience = Duration::seconds(120);
-// A run's list of events is cut off after this many events if it is printed for a person to read.
-constexpr std::uint64_t kToldEvents = 20'000;
 // The command `diff` prints only where two runs' lists of events differ, so it allows longer lists.
 constexpr std::uint64_t kDiffEvents = 1'000'000;
 
@@ -37,22 +33,12 @@ struct Extent {
   bool until_violation = true;
 };
 
-// Plays the plan once more, and stores its timeline in `record.telling`.
+// Plays the plan once more, and stores its timeline in `record.events`.
 void tell_run(SeedRecord& record, const RunPlan& plan, StackPool& stacks, const Extent& extent) {
-  char* text = nullptr;
-  std::size_t size = 0;
-  std::FILE* out = ::open_memstream(&text, &size);
-  if (out == nullptr) return;
-  {
-    Trace trace(out, {.until = extent.until, .frames = false, .points = false}, subject_of(plan));
-    scenarios::RunHooks hooks;
-    hooks.watcher = &trace;
-    hooks.until_violation = extent.until_violation;
-    scenarios::run(plan, stacks, hooks);
-  }
-  std::fclose(out);
-  record.telling.assign(text, size);
-  std::free(text);  // open_memstream() allocated the buffer with malloc().
+  Trace trace([&](scenarios::TimelineLine line) { record.events.lines.push_back(std::move(line)); },
+              {.until = extent.until, .frames = false, .points = false},
+              subject_of(plan));
+  scenarios::run(plan, stacks, {.watcher = &trace, .until_violation = extent.until_violation});
 }
 
 SeedRecord play_here(std::uint64_t index,
@@ -73,9 +59,9 @@ SeedRecord play_here(std::uint64_t index,
   }
   if (until != Until::kEnd || !record.failed()) return record;
   add_trail(record, plan, stacks);
-  const auto point = failure_point(record);
-  if (point && point->event <= kToldEvents && subject_of(plan).runs_log()) {
-    record.telling = tell_story(plan, record.found.front(), stacks);
+  if (has_story(plan, record)) {
+    const ViolationRecord& failure = record.found.front();
+    record.events = end_of_story(tell_story(plan, failure, stacks), failure);
   }
   return record;
 }

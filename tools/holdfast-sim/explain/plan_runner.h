@@ -27,7 +27,7 @@ class PlanRunner {
     // Stops each run at its first violation of a property.
     kViolation,
     // Plays each run to its end.  For a failed run, the result (SeedRecord) also gets a hash of
-    // each event (tools/holdfast-sim/base/trail.h), and its field `telling` gets a readable
+    // each event (tools/holdfast-sim/base/trail.h), and its field `events` gets a readable
     // timeline (story.h).
     kEnd,
     // Like kViolation, and stores the run's trace in SeedRecord::telling, with one line per

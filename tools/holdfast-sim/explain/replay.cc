@@ -27,6 +27,7 @@
 #include "tools/holdfast-sim/base/record.h"
 #include "tools/holdfast-sim/base/state.h"
 #include "tools/holdfast-sim/base/text.h"
+#include "tools/holdfast-sim/base/timeline_text.h"
 #include "tools/holdfast-sim/base/trace.h"
 #include "tools/holdfast-sim/base/trail.h"
 #include "tools/holdfast-sim/explain/break.h"
@@ -102,7 +103,10 @@ class Replayer {
     if (command_.verbosity == Verbosity::kTrace) {
       TraceFilter filter = command_.filter;
       filter.until = command_.until;
-      watchers_.add(trace.emplace(stdout, filter, subject_of(plan_)));
+      const auto print = [](const scenarios::TimelineLine& line) {
+        fmt::print("{}\n", line_text(line));
+      };
+      watchers_.add(trace.emplace(print, filter, subject_of(plan_)));
     }
     std::optional<TrailFollower> trail;
     if (file_.recording && !file_.recording->trail.empty() && !command_.until) {
@@ -197,6 +201,9 @@ class Replayer {
     picture.quorum = static_cast<int>(plan_.world.quorum);
     picture.replay = replay_line_of(command_);
     picture.result = record;
+    if (has_story(plan_, record) && picture.fits())
+      add_timeline(picture, tell_story(plan_, record.found.front(), stacks_));
+    add_timeline(picture, record.story);
     problem_ = problem_of(picture);
     if (problem_.empty() && !command_.html.empty()) {
       problem_ = write_file(command_.html, page_of(picture));

@@ -3,10 +3,8 @@
 #include <algorithm>
 #include <cstdint>
 #include <map>
-#include <numeric>
 #include <set>
-#include <sstream>
-#include <string_view>
+#include <utility>
 #include <vector>
 
 #include <fmt/format.h>
@@ -15,10 +13,16 @@
 #include "scenarios/plan/shrink.h"
 #include "tools/holdfast-sim/base/failure.h"
 #include "tools/holdfast-sim/base/text.h"
+#include "tools/holdfast-sim/base/timeline_text.h"
 #include "tools/holdfast-sim/explain/story.h"
 
 namespace holdfast::tools {
 namespace {
+
+using scenarios::LineKind;
+using scenarios::LineMark;
+using scenarios::Timeline;
+using scenarios::TimelineLine;
 
 // A failure report shows at least this many lines of events, even if the description of the
 // violation is so long that the report then exceeds its usual length.
@@ -26,9 +30,6 @@ constexpr std::size_t kTimelineLinesMin = 8;
 // When the list of events is shortened, up to this many of the latest client requests and answers
 // that concern the failure are kept in preference to the lines about injected faults.
 constexpr std::size_t kRequestLinesMin = 6;
-// In the list of events of a user's protocol, '*' marks the lines that show the failure, and this
-// character marks the lines that led to them.
-constexpr char kCauseMark = '>';
 
 enum class Relevance : std::uint8_t {
   kNamed,
@@ -40,35 +41,6 @@ enum class Relevance : std::uint8_t {
   kOther,
 };
 
-struct TimelineLine {
-  std::string text;
-  bool is_marked = false;
-  std::string node;
-  // `event` holds the name of the event, followed by its details.
-  std::string event;
-};
-
-// Splits a timeline into its columns.  Lines without a time are dropped, because they only say that
-// other lines were left out.
-std::vector<TimelineLine> parse_timeline(const std::string& timeline) {
-  std::vector<TimelineLine> lines;
-  for (const std::string& text : split_lines(timeline)) {
-    TimelineLine line{.text = text, .is_marked = text.starts_with('*'), .node = "", .event = ""};
-    const bool has_sign =
-        line.is_marked || text.starts_with(kRequestMark) || text.starts_with(kCauseMark);
-    std::istringstream columns(text.substr(has_sign ? 1 : 0));
-    std::string time;
-    columns >> time >> line.node >> std::ws;
-    if (!time.ends_with('s') || time.find_first_not_of("0123456789.") != time.size() - 1) continue;
-    std::getline(columns, line.event);
-    // A '*' marks a line that shows the failure.  In the test of a user's state machine, it follows
-    // the time instead of beginning the line, so it was read as the node.
-    line.is_marked = line.is_marked || line.node == "*";
-    lines.push_back(std::move(line));
-  }
-  return lines;
-}
-
 class RelevanceRating {
  public:
   // Rates the lines of a list of events by their relevance to `violation`.  With `wants_errors`,
@@ -76,68 +48,66 @@ class RelevanceRating {
   RelevanceRating(const ViolationRecord& violation, bool wants_errors)
       : events_(numbers_after("#", violation.text)),
         positions_(numbers_after("position ", violation.text)),
-        node_(std::to_string(violation.node)),
+        node_{violation.node},
         wants_errors_(wants_errors) {
     events_.insert(std::to_string(violation.event));
   }
 
   // Requires: the lines are rated in the order of the timeline.
   Relevance rate(const TimelineLine& line) {
-    const auto is = [&line](std::string_view name) { return line.event.starts_with(name); };
-    const bool goes_down =
-        is("power lost") || is("killed") || is("stopped") || is("wiped") || is("crashed");
-    if (goes_down) was_down_.insert(line.node);
-    if (line.text.starts_with(kRequestMark)) return Relevance::kRequest;
-    if (line.is_marked || mentions(line, "#", events_)) return Relevance::kNamed;
-    if (goes_down || is("fault begins") || is("disk job ")) return Relevance::kFault;
-    if (is("restored ") && was_down_.contains(line.node)) return Relevance::kFault;
-    const std::string name = line.event.substr(0, line.event.find(' '));
-    const bool is_call = (name.ends_with("_called") || name.ends_with("_returned")) && !is("elect");
-    const bool is_error = wants_errors_ && (name == "error" || is("connection refused"));
-    if (is_call || is_error || name == "elected" || mentions(line, "position ", positions_)) {
+    if (line.kind == LineKind::kCrash) was_down_.insert(line.node);
+    if (line.mark == LineMark::kRequest) return Relevance::kRequest;
+    const bool is_named = line.event && events_.contains(std::to_string(*line.event));
+    if (line.mark == LineMark::kFailure || is_named || mentions(line, "#", events_))
+      return Relevance::kNamed;
+    if (line.kind == LineKind::kCrash || line.kind == LineKind::kFault ||
+        line.kind == LineKind::kUnsynced)
+      return Relevance::kFault;
+    if (line.name == "restored" && was_down_.contains(line.node)) return Relevance::kFault;
+    const bool is_call = line.name.ends_with("_called") || line.name.ends_with("_returned");
+    const bool is_error = line.name == "error" || line.name == "connection refused";
+    if ((is_call && !line.name.starts_with("elect")) || (is_error && wants_errors_) ||
+        line.name == "elected" || mentions(line, "position ", positions_)) {
       return Relevance::kCallOrPosition;
     }
-    return line.node == node_ ? Relevance::kSameNode : Relevance::kOther;
+    const bool is_same_node = node_ != NodeId{} && line.node == node_ && line.to == NodeId{};
+    return is_same_node ? Relevance::kSameNode : Relevance::kOther;
   }
 
  private:
   static bool mentions(const TimelineLine& line,
                        std::string_view prefix,
                        const std::set<std::string>& wanted) {
-    return std::ranges::any_of(numbers_after(prefix, line.event),
+    return std::ranges::any_of(numbers_after(prefix, line.words),
                                [&](const std::string& number) { return wanted.contains(number); });
   }
 
   std::set<std::string> events_;
   std::set<std::string> positions_;
-  std::string node_;
+  NodeId node_;
   bool wants_errors_;
-  std::set<std::string> was_down_;
+  std::set<NodeId> was_down_;
 };
 
 // Returns the indices of two lines for each node whose disk was erased: its last promise before
 // that, which it has forgotten, and the line in which its status becomes VOTING again.
 std::vector<std::size_t> lines_around_wipes(const std::vector<TimelineLine>& lines) {
   std::vector<std::size_t> found;
-  std::map<std::string, std::size_t> last_promise;
-  std::set<std::string> wiped;
+  std::map<NodeId, std::size_t> last_promise;
+  std::set<NodeId> wiped;
   for (std::size_t i = 0; i < lines.size(); ++i) {
     const TimelineLine& line = lines[i];
-    if (line.event.starts_with("promised ")) {
+    if (line.name == "promised") {
       last_promise[line.node] = i;
-    } else if (line.event.starts_with("wiped ")) {
+    } else if (line.name == "wiped") {
       wiped.insert(line.node);
       if (last_promise.contains(line.node)) found.push_back(last_promise[line.node]);
-    } else if (line.event.starts_with("status ") &&
-               line.event.find(" VOTING") != std::string::npos && wiped.erase(line.node) != 0) {
+    } else if (line.name == "status" && line.words.find("VOTING") != std::string::npos &&
+               wiped.erase(line.node) != 0) {
       found.push_back(i);
     }
   }
   return found;
-}
-
-bool has_marked_requests(const std::string& timeline) {
-  return ("\n" + timeline).find(std::string{'\n', kRequestMark}) != std::string::npos;
 }
 
 std::size_t count_lines(const std::string& text) {
@@ -145,78 +115,72 @@ std::size_t count_lines(const std::string& text) {
 }
 
 // Returns true for a change that a crash undid, a short write, or an injected error of the disk.
-bool shows_damage(const std::string& event) {
-  return event.starts_with("crashed_disk ") || event.starts_with("writes ") ||
-         event.find(": EIO") != std::string::npos || event.find(": ENOSPC") != std::string::npos;
+bool shows_damage(const TimelineLine& line) {
+  return line.kind == LineKind::kUnsynced || line.name == "writes" ||
+         line.words.find(": EIO") != std::string::npos ||
+         line.words.find(": ENOSPC") != std::string::npos;
 }
 
 // Returns true if the line shows a finished upgrade or a restore from a backup.  Both affect all
 // later behaviour of a service, so a shortened timeline prefers to keep them.
-bool sets_state(const std::string& line) {
-  return line.find("holdfast upgrade --finish") != std::string::npos ||
-         line.find("restored from a backup") != std::string::npos;
+bool sets_state(const TimelineLine& line) {
+  return line.words.find("holdfast upgrade --finish") != std::string::npos ||
+         line.words.find("restored from a backup") != std::string::npos;
 }
 
 // Shortens the list of events of a user's protocol to `lines_max` lines.  It keeps the lines that
 // are near those marked '*' (the failure), or between a marked call and its answer.  Disk damage
 // and upgrades are preferred most, then crashes, and routine lines (frames, timers, saves) least.
-std::string lines_near_marks(const std::string& timeline, std::size_t lines_max) {
-  const std::vector<TimelineLine> lines = parse_timeline(timeline);
+Timeline lines_near_marks(const Timeline& timeline, std::size_t lines_max) {
+  const std::vector<TimelineLine>& lines = timeline.lines;
   const auto cost = [&](std::size_t at) {
     std::size_t distance = lines.size();
     int open_calls = 0;
     for (std::size_t i = 0; i < lines.size(); ++i) {
-      if (!lines[i].is_marked) continue;
+      if (lines[i].mark != LineMark::kFailure) continue;
       distance = std::min(distance, std::max(i, at) - std::min(i, at));
       if (i < at)
-        open_calls +=
-            lines[i].event.starts_with("called ") - lines[i].event.starts_with("answered ");
+        open_calls += (lines[i].kind == LineKind::kCall) - (lines[i].kind == LineKind::kAnswer);
     }
-    const auto is = [&](std::string_view name) { return lines[at].event.starts_with(name); };
-    if (shows_damage(lines[at].event) || sets_state(lines[at].text)) return (distance + 3) / 4;
-    if (is("crashed") || is("wiped")) return distance;
-    const bool is_cause = lines[at].text.starts_with(kCauseMark);
-    const bool is_routine = is("alarm") || is("timer ") || is("receives ") ||
-                            (!is_cause && (is("frame ") || is("save")));
+    const TimelineLine& line = lines[at];
+    if (shows_damage(line) || sets_state(line)) return (distance + 3) / 4;
+    if (line.kind == LineKind::kCrash) return distance;
+    const bool is_frame_or_save = line.kind == LineKind::kFrame || line.name.starts_with("save");
+    const bool is_routine = line.name == "alarm" || line.name == "timer" ||
+                            line.name == "receives" ||
+                            (is_frame_or_save && line.mark != LineMark::kCause);
     return distance * (is_routine ? 40 : open_calls > 0 ? 1 : 4);
   };
-  std::vector<std::size_t> kept(lines.size());
-  std::iota(kept.rbegin(), kept.rend(), std::size_t{0});
-  std::ranges::stable_sort(kept, {}, cost);
-  kept.resize(std::min(kept.size(), lines_max));
-  std::ranges::sort(kept);
-  std::string text;
-  for (const std::size_t i : kept)
-    text += lines[i].text + "\n";
-  return text;
+  std::vector<std::size_t> costs(lines.size());
+  for (std::size_t i = 0; i < lines.size(); ++i)
+    costs[i] = cost(i);
+  return shortened(timeline, costs, lines_max);
 }
 
 // Returns the run's list of events with a heading.  The list is shortened so that it fits into a
 // short failure report together with `rest`, the report's other text.
-std::string timeline_section(const std::string& timeline,
+std::string timeline_section(const Timeline& timeline,
                              const ViolationRecord& violation,
                              const std::string& rest,
                              const scenarios::Subject& subject) {
   if (timeline.empty()) return "";
   const std::size_t used = std::min(count_lines(rest) + 1, kShortReportLines - kTimelineLinesMin);
-  const std::size_t hint_at = timeline.rfind("\n" + std::string(kHintMark));
-  const std::string hint = hint_at == std::string::npos ? "" : timeline.substr(hint_at + 1);
-  const std::size_t room = kShortReportLines - used - count_lines(hint);
-  const std::string lines = subject.runs_log() ? shorten_timeline(timeline, violation, room)
-                                               : lines_near_marks(timeline, room) + hint;
-  const bool is_whole = count_lines(lines) == count_lines(timeline);
-  return fmt::format(
-      "timeline (* marks the failure{}){}\n{}",
-      has_marked_requests(lines) ? fmt::format(", {} its requests", kRequestMark) : "",
-      is_whole ? "" : ", shortened; --verbose shows more",
-      lines);
+  const std::size_t room = kShortReportLines - used - (timeline.hint.empty() ? 0 : 1);
+  Timeline brief = subject.runs_log() ? shorten_timeline(timeline, violation, room)
+                                      : lines_near_marks(timeline, room);
+  // The heading says that lines are left out, so the list does not count them.
+  const bool is_whole = std::exchange(brief.left_out, 0) == 0;
+  return fmt::format("timeline (* marks the failure{}){}\n{}",
+                     brief.has(LineMark::kRequest) ? ", + its requests" : "",
+                     is_whole ? "" : ", shortened; --verbose shows more",
+                     timeline_text(brief));
 }
 
 // Returns the record without its list of events, and with `violation` as its only violation.  If
 // `violation` is null, the record keeps all its violations.
 SeedRecord reduced_to(SeedRecord record, const ViolationRecord* violation) {
   if (violation != nullptr) record.found = {*violation};
-  record.story.clear();
+  record.story = {};
   return record;
 }
 
@@ -254,11 +218,11 @@ std::string first_items(const scenarios::RunPlan& plan) {
 
 }  // namespace
 
-std::string shorten_timeline(const std::string& timeline,
-                             const ViolationRecord& violation,
-                             std::size_t lines_max) {
-  const std::vector<TimelineLine> lines = parse_timeline(timeline);
-  RelevanceRating rating(violation, !has_marked_requests(timeline));
+Timeline shorten_timeline(Timeline timeline,
+                          const ViolationRecord& violation,
+                          std::size_t lines_max) {
+  std::vector<TimelineLine>& lines = timeline.lines;
+  RelevanceRating rating(violation, !timeline.has(LineMark::kRequest));
   std::vector<Relevance> relevance;
   relevance.reserve(lines.size());
   for (const TimelineLine& line : lines)
@@ -270,19 +234,13 @@ std::string shorten_timeline(const std::string& timeline,
     relevance[i] = Relevance::kLatestRequest;
     ++preferred;
   }
-  std::vector<std::size_t> kept(lines.size());
-  std::iota(kept.rbegin(), kept.rend(), std::size_t{0});
-  std::ranges::stable_sort(kept, {}, [&](std::size_t i) { return relevance[i]; });
-  kept.resize(std::min(kept.size(), lines_max));
-  std::ranges::sort(kept);
-  const bool has_marks = std::ranges::any_of(lines, &TimelineLine::is_marked);
-  std::string text;
-  for (const std::size_t i : kept) {
-    const std::string& line = lines[i].text;
-    const bool marks = !has_marks && relevance[i] == Relevance::kNamed && line.starts_with(' ');
-    text += (marks ? "*" + line.substr(1) : line) + "\n";
+  const bool has_marks = timeline.has(LineMark::kFailure);
+  std::vector<std::size_t> costs(lines.size());
+  for (std::size_t i = 0; i < lines.size(); ++i) {
+    costs[i] = static_cast<std::size_t>(relevance[i]);
+    if (!has_marks && relevance[i] == Relevance::kNamed) lines[i].mark = LineMark::kFailure;
   }
-  return text;
+  return shortened(std::move(timeline), costs, lines_max);
 }
 
 std::string short_account(const SeedRecord& record, const scenarios::Subject& subject) {
@@ -308,7 +266,7 @@ std::string short_report(const Shrunk& shrunk,
         fmt::format("  time ran out; to shrink further: {} shrink {}\n", program, shell_word(path));
   }
   commands += fmt::format("  replay:    {} replay {}\n", program, shell_word(path));
-  const std::string& timeline = shows_log_events(shrunk) ? shrunk.events : shrunk.record.story;
+  const Timeline& timeline = shows_log_events(shrunk) ? shrunk.events : shrunk.record.story;
   if (timeline.empty() || first == nullptr) return head + first_items(shrunk.plan) + commands;
   return head + timeline_section(timeline, *first, head + commands, subject_of(shrunk.plan)) +
          commands;

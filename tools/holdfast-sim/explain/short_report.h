@@ -5,17 +5,12 @@
 
 #include <cstddef>
 #include <string>
-#include <string_view>
 
 #include "scenarios/plan/subject.h"
 #include "tools/holdfast-sim/base/record.h"
 #include "tools/holdfast-sim/explain/shrink.h"
 
 namespace holdfast::tools {
-
-// A timeline can end with a line of advice, which begins with this text.  A short report keeps that
-// line.
-inline constexpr std::string_view kHintMark = "    hint: ";
 
 // The length of short_report(), unless the description of the violation alone takes most of it.
 inline constexpr std::size_t kShortReportLines = 25;
@@ -33,9 +28,9 @@ inline constexpr std::size_t kShortReportLines = 25;
 //   6. the other events of the node at which the violation was found
 //
 // If no line has the mark '*' yet, the events that `violation` names get it.
-std::string shorten_timeline(const std::string& timeline,
-                             const ViolationRecord& violation,
-                             std::size_t lines_max);
+scenarios::Timeline shorten_timeline(scenarios::Timeline timeline,
+                                     const ViolationRecord& violation,
+                                     std::size_t lines_max);
 
 // Like account_with_impact() in story.h, but without later violations, and with a shortened
 // timeline.  Requires: the run failed.

@@ -14,6 +14,7 @@
 #include "tools/holdfast-sim/base/plan_file_writer.h"
 #include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/base/text.h"
+#include "tools/holdfast-sim/base/timeline_text.h"
 #include "tools/holdfast-sim/explain/explain.h"
 #include "tools/holdfast-sim/explain/plan_runner.h"
 #include "tools/holdfast-sim/explain/story.h"
@@ -86,7 +87,7 @@ tl::expected<Shrunk, std::string> shrink(const RunPlan& plan, const ShrinkOption
   if (!last) return tl::unexpected<std::string>("interrupted");
   shrunk.record = *last;
   shrunk.record.members = member_count(shrunk.plan);
-  shrunk.events = std::exchange(shrunk.record.telling, "");
+  shrunk.events = std::exchange(shrunk.record.events, {});
   shrunk.after = size_of(shrunk.plan, shrunk.record);
   if (options.explain) {
     plan_runner.extend(*options.explain);
@@ -134,8 +135,8 @@ std::string small_run_text(const Shrunk& shrunk) {
   std::string text = settings_text(shrunk.plan);
   for (const std::string& line : item_lines(shrunk.plan))
     text += "  " + line + "\n";
-  const std::string& calls = shrunk.record.story;
-  if (shows_log_events(shrunk)) text += "what happens\n" + shrunk.events;
+  const std::string calls = timeline_text(shrunk.record.story);
+  if (shows_log_events(shrunk)) text += "what happens\n" + timeline_text(shrunk.events);
   if (!calls.empty()) text += "timeline (* marks the failure)\n";
   for (const std::string& line : split_lines(calls))
     text += "  " + line + "\n";

@@ -44,7 +44,7 @@ struct Shrunk {
   SeedRecord record;
   // The readable list of events (timeline) of the shrunk run up to its failure (story.h).  Empty if
   // the run has too many events to read.
-  std::string events;
+  scenarios::Timeline events;
   // Says which parts of the plan the failure needs, and when it became inevitable (explain.h).
   std::string explanation;
   std::uint64_t runs = 0;

@@ -1,8 +1,6 @@
 #include "tools/holdfast-sim/explain/story.h"
 
 #include <algorithm>
-#include <cstdio>
-#include <cstdlib>
 #include <map>
 #include <optional>
 #include <set>
@@ -21,6 +19,7 @@
 
 #include "scenarios/cluster/cluster.h"
 #include "scenarios/run.h"
+#include "tools/holdfast-sim/base/failure.h"
 #include "tools/holdfast-sim/base/state.h"
 #include "tools/holdfast-sim/base/text.h"
 #include "tools/holdfast-sim/base/trace.h"
@@ -29,6 +28,10 @@
 namespace holdfast::tools {
 namespace {
 
+using scenarios::LineKind;
+using scenarios::LineMark;
+using scenarios::TimelineLine;
+
 // A timeline with more lines is shortened to its end; `replay --trace` shows all lines.
 constexpr std::size_t kLinesMax = 200;
 constexpr std::size_t kLastLines = 100;
@@ -36,12 +39,20 @@ constexpr std::size_t kLastLines = 100;
 // failure.
 constexpr std::size_t kEarlierRequestLinesMax = 40;
 
-// Formats a line with the same columns as a trace.
-std::string line_of(Instant at,
-                    std::string_view who,
-                    std::string_view what,
-                    std::string_view text) {
-  return fmt::format("{:>14} {:>4}  {:<20} {}\n", seconds_text(at.ns()), who, what, text);
+TimelineLine exchange_line(
+    Instant at, NodeId from, NodeId to, std::string_view name, std::string words) {
+  return {.at = at,
+          .node = from,
+          .to = to,
+          .kind = LineKind::kExchange,
+          .name = std::string(name),
+          .words = std::move(words)};
+}
+
+TimelineLine disk_line(
+    Instant at, NodeId node, LineKind kind, std::string_view name, std::string_view words) {
+  return {
+      .at = at, .node = node, .kind = kind, .name = std::string(name), .words = std::string(words)};
 }
 
 std::string carried_text(const PromiseReply& reply) {
@@ -59,39 +70,12 @@ std::string carried_text(const PromiseReply& reply) {
                      ballot_text(reply.action->performed));
 }
 
-// Captures the output of a Trace in memory, so that each new line can be taken separately.
-class TraceText {
- public:
-  TraceText() : file_(::open_memstream(&bytes_, &size_)) { HOLDFAST_REQUIRE(file_ != nullptr); }
-
-  ~TraceText() {
-    std::fclose(file_);
-    std::free(bytes_);  // open_memstream() allocated the buffer with malloc().
-  }
-
-  TraceText(const TraceText&) = delete;
-  TraceText& operator=(const TraceText&) = delete;
-
-  std::FILE* file() { return file_; }
-
-  std::string take() {
-    std::fflush(file_);
-    const std::size_t from = std::exchange(taken_, size_);
-    return std::string(bytes_ + from, size_ - from);
-  }
-
- private:
-  char* bytes_ = nullptr;
-  std::size_t size_ = 0;
-  std::size_t taken_ = 0;
-  std::FILE* file_;
-};
-
 class Story final : public sim::Observer, public sim::EventSink {
  public:
   explicit Story(std::uint64_t until)
       : until_(until),
-        trace_(text_.file(), {.until = until, .frames = false, .points = false}) {}
+        trace_([this](TimelineLine line) { lines_.push_back(std::move(line)); },
+               {.until = until, .frames = false, .points = false}) {}
 
   void attach(scenarios::Cluster* cluster) { cluster_ = cluster; }
 
@@ -99,7 +83,6 @@ class Story final : public sim::Observer, public sim::EventSink {
     if (over_) return;
     trace_.on_event(event);
     requests_.on_event(event);
-    lines_.push_back(text_.take());
     over_ = event.sequence >= until_;
     if (over_ && event.kind == EventKind::kAccepted) tell_request_of(event);
     if (!over_) tell_own(event);
@@ -110,7 +93,6 @@ class Story final : public sim::Observer, public sim::EventSink {
   void on_life(const sim::LifeNote& note) override {
     if (over_) return;
     trace_.on_life(note);
-    lines_.push_back(text_.take());
     if (note.moment == sim::LifeMoment::kPowerLost || note.moment == sim::LifeMoment::kKilled ||
         note.moment == sim::LifeMoment::kStopped) {
       end_life(note);
@@ -119,7 +101,6 @@ class Story final : public sim::Observer, public sim::EventSink {
 
   void on_fault(const sim::FaultNote& note) override {
     trace_.on_fault(note);
-    lines_.push_back(text_.take());
     if (note.fault.kind != sim::FaultKind::kDiskStall) return;
     if (note.moment == sim::FaultMoment::kBegan) ++members_[note.node].stalls;
     if (note.moment == sim::FaultMoment::kEnded) --members_[note.node].stalls;
@@ -127,7 +108,6 @@ class Story final : public sim::Observer, public sim::EventSink {
 
   void on_heal(Instant at, sim::NodeSet core) override {
     trace_.on_heal(at, core);
-    lines_.push_back(text_.take());
     for_each_node(core, [&](NodeId id) { members_[id].stalls = 0; });
   }
 
@@ -141,7 +121,6 @@ class Story final : public sim::Observer, public sim::EventSink {
     const auto envelope = codec_.decode(payload.value_or(*note.frame));
     // The network may duplicate a frame, but a connection delivers it once, so it is shown once.
     if (!envelope || (payload && !received_.insert(hash_bytes(*note.frame)).second)) return;
-    const std::string who = fmt::format("{}>{}", note.from.value, note.to.value);
     if (const auto* write = std::get_if<WriteRequest>(&envelope->body)) {
       writes_.push_back({note.at,
                          note.from,
@@ -152,14 +131,15 @@ class Story final : public sim::Observer, public sim::EventSink {
       lines_.emplace_back();
     } else if (const auto* promise = std::get_if<PromiseReply>(&envelope->body)) {
       if (promise->answer != Answer::kAccept) return;
-      lines_.push_back(line_of(note.at, who, "promise answer", carried_text(*promise)));
+      lines_.push_back(
+          exchange_line(note.at, note.from, note.to, "promise answer", carried_text(*promise)));
     } else if (const auto* bounds = std::get_if<RecoverReply>(&envelope->body)) {
       if (bounds->status != Status::kVoting) return;
       std::string text =
           fmt::format("begin {}, end {}", bounds->begin.position.value, bounds->end.value);
       // A recovering member asks repeatedly, so an answer is shown only if it has changed.
       if (std::exchange(members_[note.to].told[note.from], text) == text) return;
-      lines_.push_back(line_of(note.at, who, "bounds answer", text));
+      lines_.push_back(exchange_line(note.at, note.from, note.to, "bounds answer", text));
     }
   }
 
@@ -177,13 +157,12 @@ class Story final : public sim::Observer, public sim::EventSink {
     ended_ = over_;
   }
 
-  std::vector<std::string> take(const ViolationRecord& failure) {
+  std::vector<TimelineLine> take(const ViolationRecord& failure) {
     for (const RequestLines::Line& line : requests_.select(failure)) {
-      const std::string who = fmt::format("{}>{}", line.from.value, line.to.value);
-      lines_[line.index] = line_of(line.at, who, line.what, line.text);
-      if (line.concerns_failure) lines_[line.index].front() = kRequestMark;
+      lines_[line.index] = exchange_line(line.at, line.from, line.to, line.what, line.text);
+      if (line.concerns_failure) lines_[line.index].mark = LineMark::kRequest;
     }
-    std::erase(lines_, std::string());
+    std::erase_if(lines_, [](const TimelineLine& line) { return line.name.empty(); });
     return std::move(lines_);
   }
 
@@ -221,8 +200,9 @@ class Story final : public sim::Observer, public sim::EventSink {
     std::map<NodeId, std::string> told;
   };
 
-  void add(Instant at, NodeId id, std::string_view what, std::string_view text) {
-    lines_.push_back(line_of(at, std::to_string(id.value), what, text));
+  // Adds what a member has read from its own log.
+  void add_own(const sim::TraceEvent& event, std::string_view name, std::string words) {
+    lines_.push_back(exchange_line(event.at, event.node, {}, name, std::move(words)));
   }
 
   // Adds the write request that led to `vote` to the timeline.  If several requests asked for that
@@ -239,19 +219,20 @@ class Story final : public sim::Observer, public sim::EventSink {
     const std::string positions = first == last
                                       ? fmt::format("position {}", first.value)
                                       : fmt::format("positions {} to {}", first.value, last.value);
-    std::string& line = lines_[write->line];
-    line = line_of(write->at,
-                   fmt::format("{}>{}", write->from.value, write->to.value),
-                   "write request",
-                   fmt::format("ballot {}, {}", ballot_text(ballot), positions));
-    line.front() = kRequestMark;
+    TimelineLine& line = lines_[write->line];
+    line = exchange_line(write->at,
+                         write->from,
+                         write->to,
+                         "write request",
+                         fmt::format("ballot {}, {}", ballot_text(ballot), positions));
+    line.mark = LineMark::kRequest;
   }
 
   void tell_own(const sim::TraceEvent& event) {
     const Node* node = cluster_ == nullptr ? nullptr : cluster_->node(event.node);
     if (node == nullptr || !node->is_ready()) return;
     const auto own_end = [&] {
-      add(event.at, event.node, "own end", std::to_string(node->image().voting_end().value));
+      add_own(event, "own end", std::to_string(node->image().voting_end().value));
     };
     if (event.kind == EventKind::kBarrierCalled || event.kind == EventKind::kCatchupCalled) {
       members_[event.node].told.clear();
@@ -264,10 +245,9 @@ class Story final : public sim::Observer, public sim::EventSink {
         Ballot::of(ballot.round(), node->image().metadata().incarnation.value, event.node))
       return;
     if (position == kNoPosition) return own_end();
-    add(event.at,
-        event.node,
-        "own record",
-        fmt::format("position {}: {}", position, record_text(*node, {position})));
+    add_own(event,
+            "own record",
+            fmt::format("position {}: {}", position, record_text(*node, {position})));
   }
 
   // Returns whether the member's disk has changed since the previous call.
@@ -292,12 +272,13 @@ class Story final : public sim::Observer, public sim::EventSink {
     // The first disk job after a boot opens the data directory, and is not shown as a commit.  If
     // the member is down now, this job was instead the last one before it stopped.
     const bool opening = cluster_->world().up(id) && !std::exchange(member.opened, true);
-    const std::string who = std::to_string(id.value);
     const std::string text = fmt::format("disk job {}", ticket);
-    if (changed && !opening) lines_[step_line_] = line_of(at, who, "commit ends", text);
+    if (changed && !opening)
+      lines_[step_line_] = disk_line(at, id, LineKind::kCommit, "commit ends", text);
     if (!member.job || member.job->ticket != ticket) return;
     lines_[member.job->line] =
-        changed ? line_of(member.job->begun, who, "commit begins", text) : "";
+        changed ? disk_line(member.job->begun, id, LineKind::kCommit, "commit begins", text)
+                : TimelineLine();
     member.job.reset();
   }
 
@@ -305,7 +286,11 @@ class Story final : public sim::Observer, public sim::EventSink {
     Member& member = members_[id];
     if (!member.opened || member.job || cluster_->world().disk(id).idle()) return;
     member.job = Job{.ticket = member.last_ticket + 1, .begun = at, .line = lines_.size()};
-    add(at, id, "disk job begins", fmt::format("disk job {}", member.job->ticket));
+    lines_.push_back(disk_line(at,
+                               id,
+                               LineKind::kUnsynced,
+                               "disk job begins",
+                               fmt::format("disk job {}", member.job->ticket)));
   }
 
   void end_life(const sim::LifeNote& note) {
@@ -314,7 +299,7 @@ class Story final : public sim::Observer, public sim::EventSink {
     const sim::DiskFaultCounts& faults = cluster_->world().disk(note.node).faults();
     const auto tell = [&](sim::DiskFault fault, std::string_view text) {
       for (std::uint64_t n = member.faults.of(fault); n < faults.of(fault); ++n)
-        add(note.at, note.node, "disk job lost", text);
+        lines_.push_back(disk_line(note.at, note.node, LineKind::kUnsynced, "disk job lost", text));
     };
     tell(sim::DiskFault::kJobDropped, "it never ran");
     tell(sim::DiskFault::kJobCut, "it was cut off in the middle");
@@ -326,7 +311,6 @@ class Story final : public sim::Observer, public sim::EventSink {
   }
 
   const std::uint64_t until_;
-  TraceText text_;
   Trace trace_;
   Codec codec_;
   RequestLines requests_;
@@ -335,8 +319,8 @@ class Story final : public sim::Observer, public sim::EventSink {
   std::set<std::uint64_t> received_;
   scenarios::Cluster* cluster_ = nullptr;
   std::map<NodeId, Member> members_;
-  // Empty lines are placeholders, which take() removes.
-  std::vector<std::string> lines_{""};
+  // Lines without a name are placeholders, which take() removes.
+  std::vector<TimelineLine> lines_ = std::vector<TimelineLine>(1);
   std::size_t step_line_ = 0;
   // `over_` is set after the last trace event that is to be shown, and `ended_` once the simulator
   // has finished the step that recorded this event.
@@ -344,23 +328,16 @@ class Story final : public sim::Observer, public sim::EventSink {
   bool ended_ = false;
 };
 
-// Returns whether `text` mentions the event number, such as "#123", that the timeline's `line` has.
-bool is_named(const std::string& line, const std::string& text) {
-  const auto numbers_in = [](const std::string& words) {
-    std::vector<std::string> numbers;
-    for (std::size_t at = words.find('#'); at != std::string::npos; at = words.find('#', at + 1))
-      numbers.push_back(words.substr(at, words.find_first_not_of("0123456789", at + 1) - at));
-    return numbers;
-  };
-  const std::vector<std::string> own = numbers_in(line);
-  return !own.empty() && std::ranges::count(numbers_in(text), own.front()) > 0;
-}
-
 }  // namespace
 
-std::string tell_story(const scenarios::RunPlan& plan,
-                       const ViolationRecord& failure,
-                       StackPool& stacks) {
+bool has_story(const scenarios::RunPlan& plan, const SeedRecord& record) {
+  return subject_of(plan).runs_log() && !record.found.empty() &&
+         record.found.front().event <= kToldEvents;
+}
+
+scenarios::Timeline tell_story(const scenarios::RunPlan& plan,
+                               const ViolationRecord& failure,
+                               StackPool& stacks) {
   Story story(failure.event);
   scenarios::RunHooks hooks;
   hooks.watcher = &story;
@@ -369,24 +346,22 @@ std::string tell_story(const scenarios::RunPlan& plan,
   hooks.at_start = [&](scenarios::Cluster& cluster) { story.attach(&cluster); };
   hooks.at_end = [&](scenarios::Cluster&) { story.attach(nullptr); };
   scenarios::run(plan, stacks, hooks);
-  const std::vector<std::string> lines = story.take(failure);
-  const std::size_t first = lines.size() <= kLinesMax ? 0 : lines.size() - kLastLines;
-  std::set<std::size_t> requests;
-  for (std::size_t i = first; i-- > 0 && requests.size() < kEarlierRequestLinesMax;)
-    if (lines[i].starts_with(kRequestMark)) requests.insert(i);
-  std::string text;
-  std::size_t left_out = 0;
-  for (std::size_t i = 0; i < lines.size(); ++i) {
-    if (i < first && !requests.contains(i) && !is_named(lines[i], failure.text)) {
-      ++left_out;
-      continue;
-    }
-    if (left_out > 0)
-      text += fmt::format("  ... lines left out: {} (replay --trace shows all)\n", left_out);
-    left_out = 0;
-    text += lines[i];
+  return {.lines = story.take(failure)};
+}
+
+scenarios::Timeline end_of_story(scenarios::Timeline story, const ViolationRecord& failure) {
+  const std::size_t all = story.lines.size();
+  if (all <= kLinesMax) return story;
+  const std::set<std::string> named = numbers_after("#", failure.text);
+  std::vector<std::size_t> costs(all, 0);
+  std::size_t requests = 0;
+  for (std::size_t i = all - kLastLines; i-- > 0;) {
+    const TimelineLine& line = story.lines[i];
+    if (line.mark == LineMark::kRequest && ++requests <= kEarlierRequestLinesMax) continue;
+    if (!line.event || !named.contains(std::to_string(*line.event)))
+      costs[i] = scenarios::kLeaveOut;
   }
-  return text;
+  return shortened(std::move(story), costs, kLinesMax);
 }
 
 std::string impact_text(std::string_view property, const scenarios::Subject& subject) {

@@ -28,15 +28,21 @@
 
 namespace holdfast::tools {
 
-// The first character of the lines of requests and answers that concern the failure.
-inline constexpr char kRequestMark = '+';
+// A run that fails after more events than this is too long for a person to read.
+inline constexpr std::uint64_t kToldEvents = 20'000;
+
+// Returns true if tell_story() can explain `record`, which is the result of `plan`: the log has
+// run, and has failed within kToldEvents events.
+bool has_story(const scenarios::RunPlan& plan, const SeedRecord& record);
 
 // Runs `plan` (the settings, faults and operations of one run) up to its first violation, which
-// must be `failure`, and returns the timeline.  For a long run, the timeline has only the last
-// lines, and the events and requests that the failure refers to.
-std::string tell_story(const scenarios::RunPlan& plan,
-                       const ViolationRecord& failure,
-                       StackPool& stacks);
+// must be `failure`, and returns the whole timeline.
+scenarios::Timeline tell_story(const scenarios::RunPlan& plan,
+                               const ViolationRecord& failure,
+                               StackPool& stacks);
+
+// Shortens a long timeline to its last lines, and the events and requests that `failure` refers to.
+scenarios::Timeline end_of_story(scenarios::Timeline story, const ViolationRecord& failure);
 
 // Returns an indented line that says what a client could lose if `property` is violated.  Returns
 // an empty string for a property that is not listed in properties/catalog.h.

@@ -14,6 +14,7 @@
 #include "tools/holdfast-sim/base/choice.h"
 #include "tools/holdfast-sim/base/service_text.h"
 #include "tools/holdfast-sim/base/text.h"
+#include "tools/holdfast-sim/base/timeline_text.h"
 #include "tools/holdfast-sim/explain/short_report.h"
 
 namespace holdfast::tools {
@@ -80,7 +81,7 @@ class StoryOfTheService : public testing::Test {
       violation = {.event = found.last_event,
                    .text = fmt::format("append {:016x} is wrong", *found.digest)};
       append = "append " + hash_text(*found.digest);
-      timeline = tell_story(plan, violation, stacks);
+      timeline = end_of_story(tell_story(plan, violation, stacks), violation);
       return;
     }
     FAIL() << "no seed forwards an append";
@@ -95,18 +96,19 @@ class StoryOfTheService : public testing::Test {
 
   ViolationRecord violation;
   std::string append;
-  std::string timeline;
+  scenarios::Timeline timeline;
 };
 
 TEST_F(StoryOfTheService, KeepsTheRequestsOfTheFailureInALongRun) {
-  EXPECT_THAT(timeline, HasSubstr("lines left out"));
-  EXPECT_LE(split_lines(timeline).size(), 200U);
-  expect_the_whole_way(timeline);
-  for (const std::string& line : split_lines(timeline)) {
-    if (!line.starts_with(kRequestMark)) continue;
-    EXPECT_THAT(line, HasSubstr(append));
+  const std::string text = timeline_text(timeline);
+  EXPECT_THAT(text, HasSubstr("lines left out"));
+  EXPECT_LE(split_lines(text).size(), 200U);
+  expect_the_whole_way(text);
+  for (const scenarios::TimelineLine& line : timeline.lines) {
+    if (line.mark != scenarios::LineMark::kRequest) continue;
+    EXPECT_THAT(line.words, HasSubstr(append));
   }
-  EXPECT_THAT(timeline, Not(ContainsRegex("request +status")));
+  EXPECT_THAT(text, Not(ContainsRegex("request +status")));
 }
 
 TEST(Story, ShowsTheRequestBehindAVoteThatIsTheFailure) {
@@ -115,14 +117,28 @@ TEST(Story, ShowsTheRequestBehindAVoteThatIsTheFailure) {
   ForwardedAppend seen;
   scenarios::run(plan, stacks, {.watcher = &seen});
   ASSERT_NE(seen.first_vote_of_2, 0U);
-  EXPECT_THAT(tell_story(plan, {.event = seen.first_vote_of_2}, stacks),
+  EXPECT_THAT(timeline_text(tell_story(plan, {.event = seen.first_vote_of_2}, stacks)),
               ContainsRegex("\\+ +[0-9.]+s +1>2  write request +ballot [0-9.]+, position"));
 }
 
 TEST_F(StoryOfTheService, KeepsThemInTheShortReport) {
-  const std::string text = shorten_timeline(timeline, violation, 8);
-  EXPECT_EQ(split_lines(text).size(), 8U);
-  expect_the_whole_way(text);
+  const scenarios::Timeline brief = shorten_timeline(timeline, violation, 8);
+  EXPECT_EQ(brief.lines.size(), 8U);
+  expect_the_whole_way(timeline_text(brief));
+}
+
+TEST(Story, ReachesAnotherProcessWhateverItsWordsAre) {
+  const scenarios::Timeline sent{
+      .layout = scenarios::Timeline::Layout::kMarkedTrace,
+      .lines =
+          {{.node = NodeId{1}, .to = NodeId{2}, .event = 0, .name = "a\tb", .words = " c\n1 d"},
+           {.at = Instant::at(5'000), .mark = scenarios::LineMark::kCause, .times = 3}},
+      .left_out = 4,
+      .hint = "look again"};
+  const scenarios::Timeline received = unpack_timeline(pack_timeline(sent));
+  EXPECT_EQ(received.lines.size(), 2U);
+  EXPECT_EQ(split_lines(timeline_text(received)).size(), 4U);
+  EXPECT_EQ(pack_timeline(received), pack_timeline(sent));
 }
 
 }  // namespace

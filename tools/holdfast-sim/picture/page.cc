@@ -63,7 +63,7 @@ Json rows_json(const Picture& picture, Ballots& ballots) {
   Json time = Json::array(), step = Json::array(), node = Json::array(), peer = Json::array();
   Json kind = Json::array(), text = Json::array(), sequence = Json::array();
   Json position = Json::array(), ballot = Json::array(), message = Json::array();
-  Json range = Json::array(), operation = Json::array();
+  Json range = Json::array(), operation = Json::array(), marks = Json::array();
   // A row's time and its number of simulator steps are stored as differences to the previous row,
   // which have fewer digits.
   PictureRow last;
@@ -81,6 +81,8 @@ Json rows_json(const Picture& picture, Ballots& ballots) {
     ballot.push_back(ballots.of(row.subject.ballot));
     message.push_back(or_none(row.message));
     operation.push_back(or_none(row.operation));
+    if (row.mark != scenarios::LineMark::kNone)
+      marks.push_back({i, std::string(1, static_cast<char>(row.mark))});
     const auto& about = row.subject.positions;
     position.push_back(about ? Json(about->first.value) : Json(-1));
     if (about && about->first != about->last) range.push_back({i, about->last.value});
@@ -96,7 +98,8 @@ Json rows_json(const Picture& picture, Ballots& ballots) {
           {"range", std::move(range)},
           {"ballot", std::move(ballot)},
           {"message", std::move(message)},
-          {"operation", std::move(operation)}};
+          {"operation", std::move(operation)},
+          {"marks", std::move(marks)}};
 }
 
 Json messages_json(const Picture& picture) {
@@ -160,7 +163,9 @@ Json states_json(const Picture& picture) {
     const MemberState& state = each.state;
     Json row = {{"step", each.step}, {"node", each.node.value}, {"status", life_text(state)}};
     if (state.paused) row["paused"] = true;
-    if (state.life == MemberState::Life::kUp) {
+    if (state.life == MemberState::Life::kUp && !picture.tested->runs_log()) {
+      row["status"] = "up";
+    } else if (state.life == MemberState::Life::kUp) {
       Json learned = Json::array();
       for (const Interval& run : state.learned) {
         learned.push_back(run.first.value);
@@ -217,6 +222,20 @@ std::string_view outcome_name(const SeedRecord& result) {
   return result.figures.outcome == scenarios::RunOutcome::kUndecided ? "undecided" : "passed";
 }
 
+// Returns what the page calls each machine, in the order of their ids.
+Json machines_json(const Picture& picture) {
+  const bool is_program = picture.tested->kind() == scenarios::Subject::Kind::kProgram;
+  Json nouns = Json::array();
+  for (int id = 1; id <= picture.nodes; ++id) {
+    if (id > picture.nodes - picture.tested->client_machines()) {
+      nouns.push_back("client");
+    } else {
+      nouns.push_back(id <= picture.members ? "member" : is_program ? "server" : "node");
+    }
+  }
+  return nouns;
+}
+
 Json run_json(const Picture& picture) {
   const SeedRecord& result = picture.result;
   return {{"scenario", picture.scenario},
@@ -225,6 +244,7 @@ Json run_json(const Picture& picture) {
           {"title", picture.title()},
           {"nodes", picture.nodes},
           {"members", picture.members},
+          {"machines", machines_json(picture)},
           {"quorum", picture.quorum},
           {"program", program_line(picture.tested->code_digest())},
           {"core", hex16(source_hash(picture.tested->code_digest()))},

@@ -213,10 +213,11 @@ class Trace {
     return at_ns_[static_cast<std::size_t>(after - picture_.rows.begin()) - 1];
   }
 
-  static std::string_view status_of(const MemberState& state) {
+  std::string_view status_of(const MemberState& state) const {
     if (state.paused) return "paused";
     if (state.life == MemberState::Life::kOpening) return "opening";
-    return state.life == MemberState::Life::kUp ? status_name(state.status) : "";
+    if (state.life == MemberState::Life::kDown) return "";
+    return picture_.tested->runs_log() ? status_name(state.status) : "up";
   }
 
   void add_states() {

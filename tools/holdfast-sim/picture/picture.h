@@ -39,12 +39,24 @@ enum class PictureGroup : std::uint8_t {
   kLife,
   kClient,
   kFault,
+  kCrash,
+  kDisk,
+  // A line that only the report of a failure has, such as what a promise carried.
+  kEvidence,
+  kObservation,
+  kOutput,
+  kNote,
+  kSystemCall,
+  kTimer,
   kFrame,
   kPoint,
   kCount,
 };
 
 std::string_view name_of(PictureGroup group);
+
+// Returns the group of a line of `tested`.  The recorder divides the log's own events further.
+PictureGroup group_of(scenarios::LineKind kind, const scenarios::Subject& tested);
 
 struct PictureKind {
   // The name that the trace uses, such as "accepted" or "frame sent".
@@ -61,7 +73,7 @@ struct PictureRow {
   std::uint64_t step = 0;
   // The node that the row belongs to, or 0 if it belongs to none.
   NodeId node;
-  // For a frame: the node at the other end.
+  // For a frame: the node at the other end.  For evidence about a message: the receiver.
   NodeId peer;
   // Indexes into Picture::kinds and Picture::texts.
   std::uint16_t kind = 0;
@@ -74,6 +86,7 @@ struct PictureRow {
   std::optional<std::uint32_t> message;
   // For a client's event: the id of the operation that the event belongs to.
   std::optional<std::uint64_t> operation;
+  scenarios::LineMark mark = scenarios::LineMark::kNone;
 };
 
 // One copy of a frame, from when it is sent until it is delivered or lost.
@@ -187,6 +200,11 @@ struct Picture {
 
   bool fits() const { return rows_seen <= kRowsMax; }
 };
+
+// Merges the timeline of a failure into the picture, so that the page shows all that the terminal
+// does.  A line that the picture has already passes its mark and its words to its row.  Any other
+// line within the picture's time becomes a new row.
+void add_timeline(Picture& picture, const scenarios::Timeline& timeline);
 
 // Returns an empty string if the picture can be shown, otherwise the reason and what to do.
 std::string problem_of(const Picture& picture);

@@ -24,12 +24,8 @@ using Fate = PictureMessage::Fate;
 // This table assigns the members' kinds of events to the groups by which the page filters.
 constexpr std::pair<PictureGroup, properties::KindSet> kGroups[] = {
     {PictureGroup::kLife,
-     {K::kBooted,
-      K::kRestored,
-      K::kRestoredLearned,
-      K::kRestoredLost,
-      K::kRestoredAction,
-      K::kStopped}},
+     {K::kBooted, K::kRestored, K::kRestoredLearned, K::kRestoredLost, K::kRestoredAction}},
+    {PictureGroup::kCrash, {K::kStopped}},
     {PictureGroup::kPromise, {K::kPromised, K::kSettled}},
     {PictureGroup::kVote, {K::kAccepted}},
     {PictureGroup::kLearn, {K::kLearned}},
@@ -59,7 +55,7 @@ constexpr std::pair<PictureGroup, properties::KindSet> kGroups[] = {
     {PictureGroup::kChoose, {K::kChosen}},
 };
 
-PictureGroup group_of(EventKind kind, const scenarios::Subject& tested) {
+PictureGroup group_of_event(EventKind kind, const scenarios::Subject& tested) {
   const EventInfo* const event = find_event(kind);
   if (event == nullptr) return PictureGroup::kPoint;
   // In the test of a user's state machine, the page shows the calls of that state machine as the
@@ -123,12 +119,8 @@ bool ends_by_itself(const sim::FaultInfo& info) {
 MemberState state_after(sim::LifeMoment moment) {
   using Moment = sim::LifeMoment;
   MemberState state{.paused = moment == Moment::kPaused};
-  if (state.paused || moment == Moment::kBooted || moment == Moment::kResumed) {
+  if (state.paused || moment == Moment::kBooted || moment == Moment::kResumed)
     state.life = MemberState::Life::kUp;
-    // The status kVoting is used only because the HTML page draws it in the normal style of a
-    // running node.  This node does not vote.
-    state.status = Status::kVoting;
-  }
   return state;
 }
 
@@ -166,11 +158,13 @@ bool PictureRecorder::in_window() const {
 }
 
 std::uint16_t PictureRecorder::kind_of(std::string_view name, PictureGroup group) {
-  const auto known = kinds_.find(name);
+  // The group is part of the key, because a user can give an observation and a note one name.
+  const std::string key = fmt::format("{} {}", static_cast<int>(group), name);
+  const auto known = kinds_.find(key);
   if (known != kinds_.end()) return known->second;
   const auto index = static_cast<std::uint16_t>(picture_.kinds.size());
   picture_.kinds.push_back({std::string(name), group});
-  kinds_.emplace(name, index);
+  kinds_.emplace(key, index);
   return index;
 }
 
@@ -205,13 +199,36 @@ void PictureRecorder::open_window() {
   before_.clear();
 }
 
+void PictureRecorder::add_line(const scenarios::TimelineLine& line) {
+  add({.time_ns = line.at.ns(),
+       .node = line.node,
+       .kind = kind_of(line.name, group_of(line.kind, *picture_.tested)),
+       .text = text_of(line.words)});
+}
+
 void PictureRecorder::add_event(const sim::TraceEvent& event, scenarios::EventText text) {
   if (text.is_numbered) sequence_ = event.sequence;
   add({.time_ns = event.at.ns(),
        .node = event.node,
-       .kind = kind_of(text.name, text.is_numbered ? PictureGroup::kChoose : PictureGroup::kLife),
-       .text = in_window() ? text_of(std::move(text.details)) : 0,
-       .sequence = text.is_numbered ? sequence_ : std::nullopt});
+       .kind = kind_of(text.name, group_of(text.kind, *picture_.tested)),
+       .text = in_window() ? text_of(text.details) : 0,
+       .sequence = text.is_numbered ? sequence_ : std::nullopt,
+       .operation = text.call != 0 ? std::optional(text.call) : std::nullopt});
+  if (text.kind == scenarios::LineKind::kCall) {
+    open_span({.node = event.node,
+               .key = text.call,
+               .span = {.kind = SpanKind::kOperation,
+                        .nodes = sim::NodeSet::of(event.node),
+                        .text = std::move(text.details)}});
+  } else if (text.kind == scenarios::LineKind::kAnswer) {
+    // A call that is sent on to another node ends there, so only its number identifies it.
+    close_spans(
+        [&](const OpenSpan& each) {
+          return each.span.kind == SpanKind::kOperation && each.key == text.call;
+        },
+        std::string_view(text.details)
+            .substr(std::min(text.details.find(':') + 2, text.details.size())));
+  }
   window_ends_ = window_ends_ || (window_.to && sequence_ >= window_.to);
 }
 
@@ -219,22 +236,19 @@ void PictureRecorder::on_event(const sim::TraceEvent& event) {
   if (auto own_text = picture_.tested->event_text(event))
     return add_event(event, std::move(*own_text));
   const std::span<const std::uint64_t> words(event.words.begin(), event.words.end());
-  const std::string_view name = event_name(event.kind);
-  const PictureGroup group = group_of(event.kind, *picture_.tested);
-  std::string text = words_text(event.kind, words);
-  if (!event.bytes.empty()) text += fmt::format(": {}", event.bytes);
+  const scenarios::TimelineLine line = trace_line(event, *picture_.tested);
+  const PictureGroup group = group_of_event(event.kind, *picture_.tested);
   sequence_ = event.sequence;
   const Topic subject = topic_of(event.kind, words);
   const bool is_client = group == PictureGroup::kClient && !words.empty();
-  const std::string_view content(text);
   add({.time_ns = event.at.ns(),
        .node = event.node,
-       .kind = kind_of(name, group),
-       .text = in_window() ? text_of(text) : 0,
+       .kind = kind_of(line.name, group),
+       .text = in_window() ? text_of(line.words) : 0,
        .sequence = event.sequence,
        .subject = subject,
        .operation = is_client ? std::optional(words[0]) : std::nullopt});
-  if (is_client) follow_client(event, name, content);
+  if (is_client) follow_client(event, line.name, line.words);
   follow_coordinator(event);
   if (changes_record(event.kind) && subject.positions) {
     named_.emplace_back(event.node, subject.positions->first);
@@ -252,10 +266,7 @@ void PictureRecorder::on_point(NodeId node, Point point) {
 }
 
 void PictureRecorder::on_life(const sim::LifeNote& note) {
-  add({.time_ns = note.at.ns(),
-       .node = note.node,
-       .kind = kind_of(name_of(note.moment), PictureGroup::kLife),
-       .text = text_of(fmt::format("boot {}", note.life))});
+  add_line(trace_line(note));
   // For a user's protocol, the page derives a node's state (up, down or paused) from these notes.
   // The note is queued, because the new state applies only from the end of the simulator's step.
   if (!picture_.tested->runs_log()) changed_lives_.push_back(note);
@@ -274,11 +285,8 @@ void PictureRecorder::on_life(const sim::LifeNote& note) {
 }
 
 void PictureRecorder::on_fault(const sim::FaultNote& note) {
-  const std::string text = to_string(note.fault);
-  add({.time_ns = note.at.ns(),
-       .node = note.node,
-       .kind = kind_of(moment_text(note.moment), PictureGroup::kFault),
-       .text = text_of(text)});
+  const scenarios::TimelineLine line = trace_line(note);
+  add_line(line);
   const std::uint64_t key = identity(note.fault);
   if (note.moment == sim::FaultMoment::kEnded) {
     close_span(SpanKind::kFault, note.node, key, "over");
@@ -288,13 +296,12 @@ void PictureRecorder::on_fault(const sim::FaultNote& note) {
   open_span(
       {.node = note.node,
        .key = key,
-       .span = {.kind = SpanKind::kFault, .nodes = hit_by(note, picture_.nodes), .text = text}});
+       .span = {
+           .kind = SpanKind::kFault, .nodes = hit_by(note, picture_.nodes), .text = line.words}});
 }
 
 void PictureRecorder::on_heal(Instant at, sim::NodeSet core) {
-  add({.time_ns = at.ns(),
-       .kind = kind_of("healed", PictureGroup::kFault),
-       .text = text_of("members " + to_string(core) + "; everything else stays as it is")});
+  add_line(trace_line(at, core));
   close_spans(
       [&](const OpenSpan& each) {
         return each.span.kind == SpanKind::kFault &&

@@ -98,6 +98,8 @@ class PictureRecorder final : public sim::Observer, public sim::EventSink {
   std::uint32_t text_of(std::string text);
   // Adds the row if it is inside the window and there is room, and sets `here_`.
   void add(PictureRow row);
+  // Adds a line of the trace, whose group follows from its kind.
+  void add_line(const scenarios::TimelineLine& line);
   // Adds an event of a system under test other than holdfast's replicated log, such as a user's
   // protocol.
   void add_event(const sim::TraceEvent& event, scenarios::EventText text);

@@ -21,6 +21,7 @@
 #include "tools/holdfast-sim/base/pool.h"
 #include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/base/text.h"
+#include "tools/holdfast-sim/base/timeline_text.h"
 #include "tools/holdfast-sim/run/fault_coverage.h"
 #include "tools/holdfast-sim/run/feature_coverage.h"
 #include "tools/holdfast-sim/run/guide.h"
@@ -294,7 +295,7 @@ class Loop {
       failed.event = record.found.front().event;
       failed.text = record.found.front().text;
     }
-    failed.story = last_lines(record.story);
+    failed.story = last_lines(timeline_text(record.story));
     failed.record = std::move(record);
     if (!count(failed)) return;
     write_decisions(failed);

@@ -7,6 +7,7 @@
 
 #include "tools/holdfast-sim/base/judges_off.h"
 #include "tools/holdfast-sim/base/text.h"
+#include "tools/holdfast-sim/base/timeline_text.h"
 #include "tools/holdfast-sim/run/guide.h"
 #include "tools/holdfast-sim/run/points.h"
 #include "tools/holdfast-sim/run/run.h"
@@ -223,7 +224,7 @@ Report report_of(const RunResult& result) {
       report.incidents.push_back(
           incident_of(run.record, who, run.quarantined, subject_of(run.capsule.file.plan)));
       report.incidents.back().replay = replay;
-      report.incidents.back().story = run.record.story;
+      report.incidents.back().story = timeline_text(run.record.story);
     } else if (!run.is_undecided) {
       report.passed.push_back(who);
     }

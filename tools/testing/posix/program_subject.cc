@@ -6,6 +6,7 @@
 #include <deque>
 #include <filesystem>
 #include <numeric>
+#include <sstream>
 #include <stdexcept>
 
 #include <fmt/format.h>
@@ -21,7 +22,6 @@
 #include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/base/record.h"
 #include "tools/holdfast-sim/commands.h"
-#include "tools/holdfast-sim/explain/short_report.h"
 #include "tools/testing/posix/kernel/elf_file.h"
 #include "tools/testing/posix/kernel/files/real_files.h"
 #include "tools/testing/posix/kernel/tcp.h"
@@ -45,6 +45,19 @@ constexpr int kSettleTimeouts = 600;
 constexpr int kStayingTimeouts = 10;
 constexpr const char* kNoCheck = "none";
 
+// Returns checks whose messages call the machine of a call a client.
+std::vector<testing::Check> naming_clients(std::vector<testing::Check> checks) {
+  for (testing::Check& check : checks) {
+    if (!check.find) continue;
+    check.find = [find = check.find](testing::History history) {
+      for (testing::Call& call : history)
+        call.member_words = "by client";
+      return find(history);
+    };
+  }
+  return checks;
+}
+
 testing::Protocol protocol_of(const testing::Program& program) {
   testing::Protocol protocol{
       .name = program.name,
@@ -60,7 +73,7 @@ testing::Protocol protocol_of(const testing::Program& program) {
       .frame_text = segment_text,
       .timeout = program.timeout,
       .keys = program.keys,
-      .checks = program.checks,
+      .checks = naming_clients(program.checks),
       .roles = program.roles,
       .must_occur = program.must_occur,
       .calls_max = program.calls_max};
@@ -188,6 +201,17 @@ std::uint64_t digest_of_files(std::set<std::string> paths, const testing::Progra
   return sum;
 }
 
+// Replaces the addresses in a timeline by file names and line numbers.  All lines are looked up at
+// once, because each lookup starts a program.
+void name_source_lines(scenarios::Timeline& timeline) {
+  std::string all;
+  for (const scenarios::TimelineLine& line : timeline.lines)
+    all += tools::printable_line(line.words) + "\n";
+  std::istringstream named(tools::with_source_lines(std::move(all)));
+  for (scenarios::TimelineLine& line : timeline.lines)
+    std::getline(named, line.words);
+}
+
 class ProgramSubject final : public tools::ProtocolSubject {
  public:
   struct Parts {
@@ -243,6 +267,8 @@ class ProgramSubject final : public tools::ProtocolSubject {
 
   Kind kind() const override { return Kind::kProgram; }
 
+  int client_machines() const override { return parts_.program.clients; }
+
   std::uint64_t code_digest() const override {
     return (ProtocolSubject::code_digest() + digest_of_files_) | 1;
   }
@@ -271,12 +297,15 @@ class ProgramSubject final : public tools::ProtocolSubject {
                            StackPool& stacks,
                            const scenarios::RunHooks& hooks) const override {
     scenarios::RunResult result = ProtocolSubject::run(plan, stacks, hooks);
-    result.story = tools::with_source_lines(result.story);
+    name_source_lines(result.story);
+    const auto is_not_synced = [](const scenarios::TimelineLine& line) {
+      return line.words.find(" not synced") != std::string::npos;
+    };
     if (plan.world.disk.directories != sim::DirectoryModel::kJournaled &&
-        result.story.find(" not synced") != std::string::npos)
-      result.story += std::string(tools::kHintMark) +
-                      "This disk promises only what POSIX does.  To play seeds on one like ext4, "
-                      "use `run --set disk.directories=journaled`.\n";
+        std::ranges::any_of(result.story.lines, is_not_synced))
+      result.story.hint =
+          "This disk promises only what POSIX does.  To play seeds on one like ext4, "
+          "use `run --set disk.directories=journaled`.";
     // If a run stops making progress, its timeline shows only how that began.  So each node's last
     // output is added, to show the state at the end.
     if (result.exit_code == exit_code(properties::FailureClass::kLiveness))

@@ -1,7 +1,6 @@
 // This file makes a user's protocol a subject of the `explore` command.
 
 #include <algorithm>
-#include <span>
 #include <utility>
 
 #include <fmt/format.h>
@@ -9,7 +8,9 @@
 
 #include "scenarios/subjects/protocols/plans.h"
 #include "scenarios/subjects/protocols/schedules.h"
+#include "scenarios/subjects/protocols/timeline.h"
 #include "tools/holdfast-sim/base/print.h"
+#include "tools/holdfast-sim/base/timeline_text.h"
 #include "tools/holdfast-sim/explore/bounds.h"
 #include "tools/holdfast-sim/explore/picture.h"
 #include "tools/holdfast-sim/picture/recorder.h"
@@ -37,12 +38,9 @@ struct ProtocolModel final : ExploreModel {
 
   std::string timeline(const explore::Explored& explored, bool trace) const override {
     const user::RunSummary summary = user::summary_of(protocol, explored.counterexample);
-    const std::vector<std::string> lines = story_lines(summary, trace);
-    const std::size_t first = trace ? 0 : lines.size() - std::min(lines.size(), kLinesShown);
-    std::string text;
-    if (first > 0) text += fmt::format("  ... lines left out: {} (--trace shows all)\n", first);
-    for (const std::string& line : std::span(lines).subspan(first))
-      text += printable_line(line) + "\n";
+    std::string text = timeline_text(
+        trace ? whole_timeline_of(summary, user::SentFrames::kShown)
+              : shortened(whole_timeline_of(summary, user::SentFrames::kHidden), kLinesShown));
     if (!summary.violation) return text;
     text += fmt::format("FAILED: {} ({}) at #{}: {}\n",
                         summary.violation->judge,

@@ -13,6 +13,7 @@
 #include "scenarios/subjects/machines/explore/story.h"
 #include "scenarios/subjects/services/checked_service.h"
 #include "tools/holdfast-sim/base/text.h"
+#include "tools/holdfast-sim/base/timeline_text.h"
 
 namespace holdfast::tools {
 namespace {
@@ -20,6 +21,14 @@ namespace {
 namespace checker = testing::checker;
 
 using Texts = std::vector<std::string>;
+
+Texts sentences_of(const scenarios::Timeline& timeline) {
+  Texts sentences;
+  sentences.reserve(timeline.lines.size());
+  for (const scenarios::TimelineLine& line : timeline.lines)
+    sentences.push_back(line.words);
+  return sentences;
+}
 
 // Returns true if the search lacks a kind of call without which the check can never object.
 bool is_idle(const testing::Check& check, const checker::Setup& setup) {
@@ -213,7 +222,7 @@ Findings findings_of(const checker::Setup& setup, const ExploreReport& report) {
                 {"never_succeeded", in_vain},
                 {"covered", coverage_of(setup)},
                 {"violation", explored.result.violation.text},
-                {"story", checker::story_of(setup, explored.counterexample)},
+                {"story", sentences_of(checker::story_of(setup, explored.counterexample))},
                 {"cpu_seconds", static_cast<double>(std::clock()) / CLOCKS_PER_SEC}};
   if (explored.result.ending != explore::Ending::kExhausted) return found;
   std::string& text = found.text;
@@ -238,11 +247,9 @@ Findings findings_of(const checker::Setup& setup, const ExploreReport& report) {
 }
 
 std::string story_text(const checker::Setup& setup, const explore::Explored& explored) {
-  std::string text = "all members are up, and member 1 coordinates; then\n";
-  int number = 0;
-  for (const std::string& line : checker::story_of(setup, explored.counterexample))
-    text += fmt::format("  {:>3}  {}\n", ++number, line);
-  return text + site_text(*setup.definition, explored.confirmed);
+  return "all members are up, and member 1 coordinates; then\n" +
+         timeline_text(checker::story_of(setup, explored.counterexample)) +
+         site_text(*setup.definition, explored.confirmed);
 }
 
 }  // namespace holdfast::tools

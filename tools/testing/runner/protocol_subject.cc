@@ -12,7 +12,6 @@
 
 #include "scenarios/subjects/protocols/seeds.h"
 #include "scenarios/subjects/protocols/timeline.h"
-#include "tools/holdfast-sim/base/print.h"
 #include "tools/holdfast-sim/base/record.h"
 #include "tools/testing/runner/guard.h"
 
@@ -42,24 +41,19 @@ class GuardedEvents final : public sim::EventSink {
   sim::EventSink* const next_;
 };
 
-std::string timeline_text(const user::RunSummary& summary) {
-  // Long lines are cut, because the parent process keeps only the end of what a crashing worker
-  // process prints.
-  constexpr std::size_t kColumnsMax = 280;
-  std::string text;
-  for (const std::string& line : timeline_of(summary))
-    text += printable_line(line.size() > kColumnsMax ? line.substr(0, kColumnsMax) + "..." : line) +
-            "\n";
-  return text;
-}
-
 std::string crash_text(const user::RunRecorder& recorder, const std::string& place) {
   const user::RunSummary summary = recorder.summary_at_crash();
+  // Long lines are cut, because the parent process keeps only the end of what a crashing worker
+  // process prints.
+  constexpr std::size_t kWordBytesMax = 240;
+  scenarios::Timeline timeline = timeline_of(summary);
+  for (scenarios::TimelineLine& line : timeline.lines)
+    line.words.resize(std::min(line.words.size(), kWordBytesMax));
   return to_text(CrashContext{.event = summary.violation->event,
                               .time_ns = summary.violation->at.ns(),
                               .node = summary.violation->node.value,
                               .place = place,
-                              .timeline = timeline_text(summary)});
+                              .timeline = std::move(timeline)});
 }
 
 std::vector<scenarios::ObservationCount> observations_of(
@@ -263,7 +257,7 @@ scenarios::RunResult ProtocolSubject::run(const RunPlan& plan,
   // Recording a timeline is slow, so only a failed run is played again for it.
   if (hooks.until_violation) return result;
   if (!hooks.keeps_timeline) summary = play(plan, Telling::kStory, {.until_violation = true});
-  if (summary.violation) result.story = timeline_text(summary);
+  if (summary.violation) result.story = timeline_of(summary);
   return result;
 }
 

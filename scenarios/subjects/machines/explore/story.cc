@@ -31,7 +31,7 @@ class Teller {
     }
   }
 
-  std::vector<std::string> lines() && { return std::move(lines_); }
+  std::vector<scenarios::TimelineLine> lines() && { return std::move(lines_); }
 
  private:
   // This says whether the report's last line can still be extended, by further file operations
@@ -128,18 +128,19 @@ class Teller {
 
   bool goes_on(Open what, std::uint64_t whose, const std::string& text) {
     if (open_ != std::pair(what, whose)) return false;
-    lines_.back() += text;
+    lines_.back().words += text;
     return true;
   }
 
   void say(const std::string& text) {
-    lines_.push_back(fmt::format("member {} {}", member_, text));
+    lines_.push_back({.node = NodeId{static_cast<std::uint8_t>(member_)},
+                      .words = fmt::format("member {} {}", member_, text)});
     open_ = {};
     moment_.reset();
   }
 
   const Setup& setup_;
-  std::vector<std::string> lines_;
+  std::vector<scenarios::TimelineLine> lines_;
   std::pair<Open, std::uint64_t> open_ = {};
   std::set<std::uint64_t> asked_;
   bool has_coordinator_ = false;
@@ -153,12 +154,11 @@ class Teller {
 
 }  // namespace
 
-std::vector<std::string> story_of(const Setup& setup,
-                                  const std::vector<explore::PlayedEvent>& events) {
+scenarios::Timeline story_of(const Setup& setup, const std::vector<explore::PlayedEvent>& events) {
   Teller teller(setup);
   for (const explore::PlayedEvent& happened : events)
     teller.take(happened);
-  return std::move(teller).lines();
+  return {.layout = scenarios::Timeline::Layout::kSteps, .lines = std::move(teller).lines()};
 }
 
 }  // namespace holdfast::testing::checker
