@@ -376,5 +376,21 @@ TEST(Config, TheSettingsForFetchesLeaveCatchUpBytesAlone) {
   EXPECT_EQ(config->node.catch_up_bytes, 4u << 20);
 }
 
+TEST(ConfigHeritage, TakesEarlierIdsOrATrial) {
+  const auto with = [](const std::string& keys) {
+    return parse_config(std::string(kCluster) + keys + "\n" + kMember + kMembers, "demo.toml");
+  };
+  EXPECT_EQ(with("earlier_ids = [5, 6]").value().heritage, (Heritage{.earlier_ids = {5, 6}}));
+  EXPECT_EQ(with("on_trial = true").value().heritage, Heritage{.is_on_trial = true});
+  for (const char* const wrong : {"earlier_ids = 5",
+                                  "earlier_ids = [0]",
+                                  "earlier_ids = ['5']",
+                                  "earlier_ids = [4711]",
+                                  "earlier_ids = [1,2,3,4,5,6,7,8,9,10,11,12,13,14,15,16,17]",
+                                  "on_trial = 1",
+                                  "on_trial = true\nearlier_ids = [5]"})
+    EXPECT_FALSE(with(wrong).has_value()) << wrong;
+}
+
 }  // namespace
 }  // namespace holdfast::real

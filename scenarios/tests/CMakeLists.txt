@@ -42,6 +42,7 @@ holdfast_test(member_scenarios_test PROGRAM scenario_tests
   SOURCES excuses_test.cc member_scenarios_test.cc DEPS scenarios)
 holdfast_test(client_scenarios_test PROGRAM scenario_tests SOURCES client_scenarios_test.cc mesh_test.cc DEPS scenarios)
 holdfast_test(rescue_property_test PROGRAM scenario_tests SOURCES rescue_property_test.cc DEPS scenarios)
+holdfast_test(restore_scenarios_test PROGRAM scenario_tests SOURCES restore_scenarios_test.cc DEPS scenarios)
 holdfast_test(wipes_test PROGRAM scenario_tests SOURCES wipes_test.cc DEPS scenarios)
 holdfast_test(recovery_scenarios_test PROGRAM scenario_tests SOURCES recovery_scenarios_test.cc DEPS scenarios)
 holdfast_long_test(recovery_scenarios_test recovery_triples)
