@@ -13,6 +13,7 @@
 
 #include "real/disk/machine_files.h"
 #include "real/member/data_directory.h"
+#include "real/wire/descriptor.h"
 #include "storage/files/file_env.h"
 #include "storage/inspect.h"
 
@@ -63,11 +64,9 @@ StoreResult<void> check_source(const std::string& source) {
 // Makes a copied file inaccessible to other users, and makes its contents durable.
 std::error_code finish_copy(const std::string& path) {
   maybe(::chmod(path.c_str(), 0600) == 0);
-  const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  const bool synced = file >= 0 && ::fsync(file) == 0;
-  const std::error_code error(synced ? 0 : errno, std::generic_category());
-  if (file >= 0) ::close(file);
-  return error;
+  const Descriptor file = open_descriptor(path, O_RDONLY);
+  const bool synced = file.is_open() && ::fsync(file.get()) == 0;
+  return {synced ? 0 : errno, std::generic_category()};
 }
 
 // Copies all files except LevelDB's lock and info logs, which belong to the process that had the
@@ -87,8 +86,10 @@ StoreResult<void> copy_files(const std::string& source, const std::string& targe
   if (!error) error = {machine_files().sync_directory(target), std::generic_category()};
   if (!error) return {};
   const bool full = error == std::errc::no_space_on_device;
-  return fail(full ? Kind::kFull : Kind::kIo,
-              target + ": " + source + " cannot be copied there: " + error.message());
+  return tl::unexpected(
+      StoreError{full ? Kind::kFull : Kind::kIo,
+                 target + ": " + source + " cannot be copied there: " + error.message(),
+                 error.value()});
 }
 
 // Gives the copied log the metadata of a new directory, and with it the newest format.  The status

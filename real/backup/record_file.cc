@@ -18,6 +18,7 @@
 #include "real/backup/backup.pb.h"
 #include "real/backup/sum.h"
 #include "real/disk/machine_files.h"
+#include "real/wire/descriptor.h"
 #include "real/wire/system_text.h"
 
 namespace holdfast::real {
@@ -52,22 +53,24 @@ BackupResult<std::FILE*> open_part(const std::string& file) {
   const std::string part = file + ".part";
   std::error_code error;
   if (fs::exists(file, error)) return tl::unexpected(file + ": already exists; name a new file");
-  const int out = ::open(part.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
-  if (out < 0) return tl::unexpected(part + ": cannot be created: " + system_text(errno));
-  const bool is_locked = ::flock(out, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+  Descriptor out = open_descriptor(part, O_WRONLY | O_CREAT);
+  if (!out.is_open()) return tl::unexpected(part + ": cannot be created: " + system_text(errno));
+  const bool is_locked = ::flock(out.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK;
   // Getting the lock is not enough: another command with the same output could have renamed or
   // removed FILE.part after it was opened here, and then given up its lock.
   struct stat opened = {};
-  const bool is_taken =
-      is_locked || fs::exists(file, error) || (::fstat(out, &opened) == 0 && opened.st_nlink == 0);
-  if (!is_taken && ::ftruncate(out, 0) == 0) {
+  const bool is_taken = is_locked || fs::exists(file, error) ||
+                        (::fstat(out.get(), &opened) == 0 && opened.st_nlink == 0);
+  if (!is_taken && ::ftruncate(out.get(), 0) == 0) {
     // A file left by an earlier command could have another mode, so the mode is set again.  An
     // error is ignored, because some file systems have no modes.
-    maybe(::fchmod(out, 0600) == 0);
-    if (std::FILE* const stream = ::fdopen(out, "wb")) return stream;
+    maybe(::fchmod(out.get(), 0600) == 0);
+    if (std::FILE* const stream = ::fdopen(out.get(), "wb")) {
+      out.release();
+      return stream;
+    }
   }
   const int code = errno;
-  ::close(out);
   return tl::unexpected(
       is_taken ? file + ": another command writes it; wait for that one, or name a new file"
                : part + ": cannot be created: " + system_text(code));

@@ -17,6 +17,7 @@
 #include "real/disk/ballast.h"
 #include "real/disk/machine_files.h"
 #include "real/member/data_directory.h"
+#include "real/wire/descriptor.h"
 #include "real/wire/monotonic.h"
 #include "real/wire/system_text.h"
 
@@ -46,8 +47,8 @@ StoreResult<void> outcome_of(int code, const fs::path& path, const char* what) {
   const bool is_full = code == ENOSPC || code == EDQUOT;
   return tl::unexpected(StoreError{is_full ? StoreError::Kind::kFull : StoreError::Kind::kIo,
                                    path.string() + ": cannot be " + what + ": " +
-                                       system_text(code) +
-                                       "; correct that, and repeat the command"});
+                                       system_text(code) + "; correct that, and repeat the command",
+                                   code});
 }
 
 bool is_there(const fs::path& path) {
@@ -162,12 +163,11 @@ StoreResult<void> write_backup(const std::string& file,
   const fs::path directory = config.self->data_directory;
   Config staged = config;
   staged.self->data_directory = directory / kRestoring;
-  auto written = restore(file, staged, at);
+  auto written = restore(file, staged, at, DataDirectory::Cleanup::kByCaller);
   if (written) return written;
   maybe(remove_folder(directory / kRestoring).has_value());
   std::string& text = written.error().text;
-  text = text.substr(0, text.find("; then remove")) + "; the earlier contents of " +
-         directory.string() + " are unchanged";
+  text += "; the earlier contents of " + directory.string() + " are unchanged";
   if (written.error().kind == StoreError::Kind::kFull)
     text += ": free space, or delete what you no longer need there, and repeat the command";
   return written;
@@ -243,12 +243,10 @@ StoreResult<void> stage_directory(const std::string& file,
                                   const BackupProgress& at) {
   const fs::path directory = config.self->data_directory;
   if (auto made = make_data_directory(config); !made) return made;
-  const int fd = ::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (fd < 0) return outcome_of(errno, directory, "opened");
-  maybe(::flock(fd, LOCK_EX) == 0);
-  auto staged = stage_locked(file, config, at);
-  ::close(fd);
-  return staged;
+  const Descriptor held = open_descriptor(directory, O_RDONLY | O_DIRECTORY);
+  if (!held.is_open()) return outcome_of(errno, directory, "opened");
+  maybe(::flock(held.get(), LOCK_EX) == 0);
+  return stage_locked(file, config, at);
 }
 
 StoreResult<Replacement> replace_directory(const std::string& file,
@@ -258,13 +256,12 @@ StoreResult<Replacement> replace_directory(const std::string& file,
   const fs::path directory = config.self->data_directory;
   if (const auto made = make_data_directory(config); !made) return tl::unexpected(made.error());
   const fs::path lock = directory / "lock";
-  const int fd = ::open(lock.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-  if (fd < 0) return tl::unexpected(outcome_of(errno, lock, "opened").error());
+  const Descriptor held = open_descriptor(lock, O_RDWR | O_CREAT);
+  if (!held.is_open()) return tl::unexpected(outcome_of(errno, lock, "opened").error());
   const Instant end = monotonic_now() + patience;
-  while (::flock(fd, LOCK_EX | LOCK_NB) != 0) {
+  while (::flock(held.get(), LOCK_EX | LOCK_NB) != 0) {
     const bool is_done = belongs_to(config, directory);
     if (is_done || monotonic_now() > end) {
-      ::close(fd);
       if (is_done) return Replacement{.was_done = true};
       return tl::unexpected(StoreError{StoreError::Kind::kLocked,
                                        directory.string() +
@@ -273,9 +270,7 @@ StoreResult<Replacement> replace_directory(const std::string& file,
     }
     sleep_until(monotonic_now() + Duration::milliseconds(50));
   }
-  auto replaced = replace_locked(file, config, at);
-  ::close(fd);
-  return replaced;
+  return replace_locked(file, config, at);
 }
 
 }  // namespace holdfast::real

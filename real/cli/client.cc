@@ -25,6 +25,7 @@
 #include "real/cli/status.h"
 #include "real/client/client.h"
 #include "real/config/exit_code.h"
+#include "real/wire/descriptor.h"
 #include "real/wire/monotonic.h"
 #include "real/wire/os_random.h"
 #include "real/wire/system_text.h"
@@ -230,9 +231,9 @@ int write_lines(const Write& write, LineReader& reader, Output& output) {
 }
 
 int write_whole_file(const Write& write, const std::string& path) {
-  const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  auto bytes = file < 0 ? tl::unexpected(errno) : real::read_to_end(file, kEntryBytesMax);
-  if (file >= 0) ::close(file);
+  const real::Descriptor file = real::open_descriptor(path, O_RDONLY);
+  auto bytes =
+      file.is_open() ? real::read_to_end(file.get(), kEntryBytesMax) : tl::unexpected(errno);
   if (bytes) return static_cast<int>(write(std::move(*bytes)));
   if (bytes.error() != EFBIG) {
     return complain("--file: cannot read '" + path + "': " + real::system_text(bytes.error()),

@@ -23,6 +23,7 @@
 #include "real/disk/machine_files.h"
 #include "real/member/data_directory.h"
 #include "real/member/first_start.h"
+#include "real/wire/descriptor.h"
 #include "real/wire/system_text.h"
 #include "storage/files/file_env.h"
 #include "storage/inspect.h"
@@ -200,12 +201,11 @@ int init_running(const CommonArguments& arguments) {
                              "the command on the member's own machine";
   if (!real::given_id(*config)) return complain(unused, ExitCode::kNoAnswer);
   const std::string permit = real::first_start_file(*config);
-  const int fd = ::open(permit.c_str(), O_RDONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-  if (const int code = errno; fd < 0 && code != EEXIST)
+  const bool is_made = real::open_descriptor(permit, O_RDONLY | O_CREAT | O_EXCL).is_open();
+  if (const int code = errno; !is_made && code != EEXIST)
     return complain(permit + ": cannot be created: " + real::system_text(code) +
                         "; run the command as the member's user",
                     ExitCode::kStorage);
-  if (fd >= 0) ::close(fd);
   const Instant end = clock.now() + *patience;
   while (::access(permit.c_str(), F_OK) == 0 && clock.now() < end)
     clock.sleep_until(clock.now() + kInitPause);

@@ -47,13 +47,9 @@ double LoadResult::throughput() const {
 LoadRun::LoadRun(LoadOptions options)
     : options_(std::move(options)),
       ready_(::epoll_create1(EPOLL_CLOEXEC)) {
-  HOLDFAST_CHECK(ready_ >= 0, errno);
+  HOLDFAST_CHECK(ready_.is_open(), errno);
   real::OsRandom random;
   client_ = random.draw(RandomStream::kWorkload);
-}
-
-LoadRun::~LoadRun() {
-  ::close(ready_);
 }
 
 bool LoadRun::connect(const GoOn& go_on) {
@@ -165,11 +161,11 @@ void LoadRun::wait(Instant until) {
   const Duration left = std::max(until - now, Duration());
   const timespec time{.tv_sec = left.ns() / 1'000'000'000, .tv_nsec = left.ns() % 1'000'000'000};
   std::array<epoll_event, 64> events;
-  const int count = ::epoll_wait(ready_, events.data(), events.size(), 0);
+  const int count = ::epoll_wait(ready_.get(), events.data(), events.size(), 0);
   if (count == 0) {
     // ppoll() does the sleeping, because epoll_wait() sleeps whole milliseconds, which is too
     // coarse for sending appends at a fixed rate.
-    pollfd any{.fd = ready_, .events = POLLIN, .revents = 0};
+    pollfd any{.fd = ready_.get(), .events = POLLIN, .revents = 0};
     ::ppoll(&any, 1, &time, nullptr);
   }
   for (int i = 0; i < count; ++i)
@@ -199,7 +195,7 @@ void LoadRun::progress(std::size_t stream) {
   static_assert(POLLIN == EPOLLIN && POLLOUT == EPOLLOUT);
   epoll_event event{.events = static_cast<std::uint32_t>(events), .data = {.u64 = stream}};
   const int change = is_new ? EPOLL_CTL_ADD : EPOLL_CTL_MOD;
-  HOLDFAST_CHECK(::epoll_ctl(ready_, change, appends->handle(), &event) == 0, errno);
+  HOLDFAST_CHECK(::epoll_ctl(ready_.get(), change, appends->handle(), &event) == 0, errno);
 }
 
 void LoadRun::take(Instant due, Instant now, const real::ClientResult<Position>& result) {

@@ -15,6 +15,7 @@
 
 #include "real/client/append_stream.h"
 #include "real/program/latency_histogram.h"
+#include "real/wire/descriptor.h"
 
 namespace holdfast::tools {
 
@@ -78,7 +79,6 @@ struct LoadResult {
 class LoadRun {
  public:
   explicit LoadRun(LoadOptions options);
-  ~LoadRun();
 
   LoadRun(const LoadRun&) = delete;
   LoadRun& operator=(const LoadRun&) = delete;
@@ -116,7 +116,7 @@ class LoadRun {
   LoadOptions options_;
   std::vector<Stream> streams_;
   // The epoll instance that watches the connections of all streams.
-  int ready_;
+  real::Descriptor ready_;
   // The earliest time at which a stream may have a timeout or a retry to handle.
   Instant look_at_;
   std::uint64_t client_ = 0;

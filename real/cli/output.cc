@@ -4,7 +4,6 @@
 #include <utility>
 
 #include <errno.h>
-#include <fcntl.h>
 #include <poll.h>
 #include <unistd.h>
 
@@ -13,6 +12,8 @@
 #include "protocol/text/terminal_text.h"
 
 #include "real/config/exit_code.h"
+#include "real/program/files.h"
+#include "real/wire/descriptor.h"
 #include "real/wire/system_text.h"
 
 namespace holdfast::tools {
@@ -21,16 +22,6 @@ namespace {
 using real::ExitCode;
 
 constexpr std::size_t kBufferBytes = 64 << 10;
-
-// Opens /dev/null, read-only, for each standard descriptor that is closed.  Otherwise a socket
-// could get that descriptor, and the output would be printed into the connection.
-void fill_closed_descriptors() {
-  int made = 0;
-  do {
-    made = ::open("/dev/null", O_RDONLY);
-  } while (made >= 0 && made <= STDERR_FILENO);
-  if (made >= 0) ::close(made);
-}
 
 bool reader_is_gone() {
   struct pollfd output = {.fd = STDOUT_FILENO, .events = 0, .revents = 0};
@@ -58,7 +49,7 @@ ExitCode code_of(int error) {
 // stdout is replaced with a stream of our own, because stdio loses the cause of a write that fails
 // in the middle of a call.
 Output::Output() : inherited_(stdout) {
-  fill_closed_descriptors();
+  open_standard_files();
   stdout = ::fopencookie(
       this, "w", {.read = nullptr, .write = &Output::write, .seek = nullptr, .close = nullptr});
   HOLDFAST_CHECK(stdout != nullptr);
@@ -86,14 +77,7 @@ ssize_t Output::write(void* output, const char* bytes, std::size_t size) {
 }
 
 void Output::send(std::string_view bytes) {
-  while (error_ == 0 && !bytes.empty()) {
-    const ssize_t took = ::write(STDOUT_FILENO, bytes.data(), bytes.size());
-    if (took >= 0) {
-      bytes.remove_prefix(static_cast<std::size_t>(took));
-    } else if (errno != EINTR) {
-      error_ = errno;
-    }
-  }
+  if (error_ == 0) error_ = real::write_all(STDOUT_FILENO, bytes);
 }
 
 void Output::print_line(std::string_view bytes) const {

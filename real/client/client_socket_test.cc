@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "real/ports/test_certificates.h"
+#include "real/wire/descriptor.h"
 #include "real/wire/monotonic.h"
 #include "real/wire/test_folder.h"
 
@@ -27,9 +28,9 @@ class BriefMember {
     any.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
     socklen_t size = sizeof(any);
     auto* const address = reinterpret_cast<sockaddr*>(&any);
-    EXPECT_EQ(::bind(listener_, address, size), 0);
-    EXPECT_EQ(::listen(listener_, 1), 0);
-    EXPECT_EQ(::getsockname(listener_, address, &size), 0);
+    EXPECT_EQ(::bind(listener_.get(), address, size), 0);
+    EXPECT_EQ(::listen(listener_.get(), 1), 0);
+    EXPECT_EQ(::getsockname(listener_.get(), address, &size), 0);
     port_ = ntohs(any.sin_port);
     thread_ = std::thread([this, &tls] { serve(tls); });
   }
@@ -47,11 +48,11 @@ class BriefMember {
   }
 
  private:
-  void serve(const Tls& tls) const {
-    const int caller = ::accept(listener_, nullptr, nullptr);
+  void serve(const Tls& tls) {
+    const Descriptor caller(::accept(listener_.get(), nullptr, nullptr));
     const std::unique_ptr<SSL, void (*)(SSL*)> session(tls.new_session(Tls::Side::kCalled),
                                                        ::SSL_free);
-    ::SSL_set_fd(session.get(), caller);
+    ::SSL_set_fd(session.get(), caller.get());
     EXPECT_EQ(::SSL_do_handshake(session.get()), 1);
     char hello[1000];
     EXPECT_GT(::SSL_read(session.get(), hello, sizeof(hello)), 0);
@@ -59,11 +60,10 @@ class BriefMember {
     const auto header = frame_header(body.size());
     const std::string frame = std::string(header.data(), header.size()) + body;
     EXPECT_GT(::SSL_write(session.get(), frame.data(), static_cast<int>(frame.size())), 0);
-    ::close(caller);
-    ::close(listener_);
+    listener_.close();
   }
 
-  const int listener_;
+  Descriptor listener_;
   std::uint16_t port_ = 0;
   std::thread thread_;
 };

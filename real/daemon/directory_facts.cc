@@ -13,6 +13,7 @@
 
 #include "real/disk/machine_files.h"
 #include "real/member/data_directory.h"
+#include "real/wire/descriptor.h"
 #include "real/wire/monotonic.h"
 #include "real/wire/whole_file.h"
 
@@ -80,10 +81,8 @@ void DirectoryFacts::note_backup(Position end) {
   noted_ = loop_.now();
   // All notes have one length, so that a single write replaces the old one, also on a full disk.
   const std::string note = fmt::format("{:20} {:20} {:20}\n", cluster_, end.value, wall_clock_ms());
-  const int file = ::open(note_file_.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
-  if (file < 0) return;
-  maybe(::write(file, note.data(), note.size()) > 0);
-  ::close(file);
+  const Descriptor file = open_descriptor(note_file_, O_WRONLY | O_CREAT);
+  if (file.is_open()) maybe(write_all(file.get(), note) == 0);
 }
 
 void DirectoryFacts::describe(MemberStatus& status) const {

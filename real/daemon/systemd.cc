@@ -12,6 +12,8 @@
 
 #include "protocol/env/check.h"
 
+#include "real/wire/descriptor.h"
+
 namespace holdfast::real {
 namespace {
 
@@ -37,16 +39,15 @@ void notify_systemd(std::string_view message) {
   address.sun_family = AF_UNIX;
   name.copy(address.sun_path, name.size());
   if (is_abstract) address.sun_path[0] = '\0';
-  const int socket = ::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-  if (socket < 0) return;
+  const Descriptor socket(::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+  if (!socket.is_open()) return;
   const auto size = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + name.size());
-  maybe(::sendto(socket,
+  maybe(::sendto(socket.get(),
                  message.data(),
                  message.size(),
                  MSG_NOSIGNAL,
                  reinterpret_cast<const sockaddr*>(&address),
                  size) >= 0);
-  ::close(socket);
 }
 
 std::optional<Duration> systemd_watchdog_period() {

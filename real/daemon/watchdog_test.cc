@@ -10,6 +10,8 @@
 
 #include "protocol/env/check.h"
 
+#include "real/wire/descriptor.h"
+
 namespace holdfast::real {
 namespace {
 
@@ -22,14 +24,13 @@ class WatchdogTest : public ::testing::Test {
     address.sun_family = AF_UNIX;
     name.copy(address.sun_path + 1, sizeof(address.sun_path) - 1);
     const auto size = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + 1 + name.size());
-    HOLDFAST_CHECK(::bind(socket_, reinterpret_cast<sockaddr*>(&address), size) == 0);
+    HOLDFAST_CHECK(::bind(socket_.get(), reinterpret_cast<sockaddr*>(&address), size) == 0);
     set("NOTIFY_SOCKET", "@" + name);
   }
 
   ~WatchdogTest() override {
     for (const char* name : {"NOTIFY_SOCKET", "WATCHDOG_USEC", "WATCHDOG_PID"})
       ::unsetenv(name);
-    ::close(socket_);
   }
 
   static void set(const char* name, const std::string& value) {
@@ -46,13 +47,13 @@ class WatchdogTest : public ::testing::Test {
     loop.run_until([&over] { return over; });
     int count = 0;
     char text[64];
-    for (ssize_t size = 0; (size = ::recv(socket_, text, sizeof(text), 0)) > 0; ++count)
+    for (ssize_t size = 0; (size = ::recv(socket_.get(), text, sizeof(text), 0)) > 0; ++count)
       EXPECT_EQ(std::string(text, static_cast<std::size_t>(size)), "WATCHDOG=1");
     return count;
   }
 
  private:
-  int socket_;
+  Descriptor socket_;
 };
 
 TEST_F(WatchdogTest, TellsOfTheLoopInTime) {

@@ -8,17 +8,16 @@
 #include <unistd.h>
 
 #include "real/disk/machine_files.h"
+#include "real/wire/descriptor.h"
 
 namespace holdfast::real {
 namespace {
 
 int allocate(const std::string& path, std::uint64_t bytes) {
-  const int file = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-  if (file < 0) return errno;
+  const Descriptor file = open_descriptor(path, O_RDWR | O_CREAT);
+  if (!file.is_open()) return errno;
   // Unlike fallocate(), this call writes the blocks if the file system cannot just reserve them.
-  const int error = ::posix_fallocate(file, 0, static_cast<off_t>(bytes));
-  ::close(file);
-  return error;
+  return ::posix_fallocate(file.get(), 0, static_cast<off_t>(bytes));
 }
 
 }  // namespace

@@ -18,6 +18,7 @@
 #include "real/disk/ballast.h"
 #include "real/disk/sync_gaps.h"
 #include "real/ports/worker.h"
+#include "real/wire/descriptor.h"
 #include "real/wire/monotonic.h"
 
 namespace holdfast::real {
@@ -56,13 +57,14 @@ Worker& background() {
 
 class MachineFile : public OpenFile {
  public:
-  MachineFile(int descriptor, SyncGaps& gaps) : descriptor_(descriptor), gaps_(gaps) {}
+  MachineFile(Descriptor descriptor, SyncGaps& gaps)
+      : descriptor_(std::move(descriptor)),
+        gaps_(gaps) {}
 
   ~MachineFile() override {
     // `dropped_file` names the file last evicted from the page cache.  It is cleared, because a new
     // file at the same address would otherwise be taken for already evicted.
     if (dropped_file == this) dropped_file = nullptr;
-    ::close(descriptor_);
   }
 
   MachineFile(const MachineFile&) = delete;
@@ -72,11 +74,11 @@ class MachineFile : public OpenFile {
     // To bypass the page cache, the whole file is evicted from it, and not only the range to read,
     // because the kernel keeps cached pages that a range covers only in part.
     if (bypasses_cache && std::exchange(dropped_file, this) != this)
-      (void)::posix_fadvise(descriptor_, 0, 0, POSIX_FADV_DONTNEED);
+      (void)::posix_fadvise(descriptor_.get(), 0, 0, POSIX_FADV_DONTNEED);
     *got = 0;
     while (*got < bytes) {
       const ssize_t count =
-          ::pread(descriptor_, to + *got, bytes - *got, static_cast<off_t>(at + *got));
+          ::pread(descriptor_.get(), to + *got, bytes - *got, static_cast<off_t>(at + *got));
       if (count < 0 && errno == EINTR) continue;
       if (count < 0) return errno;
       if (count == 0) break;
@@ -89,7 +91,7 @@ class MachineFile : public OpenFile {
     written_ += bytes.size();
     while (!bytes.empty()) {
       const ssize_t count =
-          ::pwrite(descriptor_, bytes.data(), bytes.size(), static_cast<off_t>(at));
+          ::pwrite(descriptor_.get(), bytes.data(), bytes.size(), static_cast<off_t>(at));
       if (count < 0 && errno == EINTR) continue;
       if (count < 0) return errno;
       bytes.remove_prefix(static_cast<std::size_t>(count));
@@ -99,13 +101,13 @@ class MachineFile : public OpenFile {
   }
 
   int truncate(std::uint64_t bytes) final {
-    return result(::ftruncate(descriptor_, static_cast<off_t>(bytes)));
+    return result(::ftruncate(descriptor_.get(), static_cast<off_t>(bytes)));
   }
 
   int write_back(std::uint64_t from, std::uint64_t to, WriteBack how) override {
     const unsigned wait = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WAIT_AFTER;
     return result_if_supported(::sync_file_range(
-        descriptor_,
+        descriptor_.get(),
         static_cast<off_t>(from),
         static_cast<off_t>(to - from),
         how == WriteBack::kBegin ? SYNC_FILE_RANGE_WRITE : SYNC_FILE_RANGE_WRITE | wait));
@@ -113,13 +115,13 @@ class MachineFile : public OpenFile {
 
   int sync() override {
     const Instant began = monotonic_now();
-    const int error = result(::fdatasync(descriptor_));
+    const int error = result(::fdatasync(descriptor_.get()));
     if (error == 0) gaps_.synced(std::exchange(written_, 0), began, monotonic_now());
     return error;
   }
 
  protected:
-  const int descriptor_;
+  const Descriptor descriptor_;
   SyncGaps& gaps_;
 
  private:
@@ -131,17 +133,10 @@ class MachineFile : public OpenFile {
 // log, if there are such pauses.
 class PatientFile final : public MachineFile {
  public:
-  PatientFile(const std::string& path, int descriptor, SyncGaps& gaps)
-      : MachineFile(descriptor, gaps),
+  PatientFile(const std::string& path, Descriptor descriptor, SyncGaps& gaps)
+      : MachineFile(std::move(descriptor), gaps),
         synced_before_(gaps.synced_bytes()),
-        unchanged_(::open(unchanged_beside(path).c_str(), O_RDONLY | O_CLOEXEC)) {}
-
-  ~PatientFile() override {
-    if (unchanged_ >= 0) ::close(unchanged_);
-  }
-
-  PatientFile(const PatientFile&) = delete;
-  PatientFile& operator=(const PatientFile&) = delete;
+        unchanged_(open_descriptor(unchanged_beside(path), O_RDONLY)) {}
 
   int write_back(std::uint64_t from, std::uint64_t to, WriteBack how) override {
     // The writing of this table file is paced by the write-ahead log: before it writes up to offset
@@ -152,7 +147,7 @@ class PatientFile final : public MachineFile {
     return error == 0 && gap ? flush_disk_cache() : error;
   }
 
-  int sync() override { return result(::fdatasync(descriptor_)); }
+  int sync() override { return result(::fdatasync(descriptor_.get())); }
 
  private:
   static std::string unchanged_beside(const std::string& path) {
@@ -161,13 +156,15 @@ class PatientFile final : public MachineFile {
 
   // Flushes the disk's own write cache, so that the next sync of the write-ahead log need not wait
   // for it.  Syncing this file would also write its metadata, which can wait until it is complete.
-  int flush_disk_cache() const { return unchanged_ < 0 ? 0 : result(::fdatasync(unchanged_)); }
+  int flush_disk_cache() const {
+    return unchanged_.is_open() ? result(::fdatasync(unchanged_.get())) : 0;
+  }
 
   // This is the total number of bytes that write-ahead logs had synced when this file was opened.
   const std::uint64_t synced_before_;
-  // This descriptor refers to LevelDB's file CURRENT, or is -1.  That file has no unsynced data, so
-  // syncing it only flushes the disk's write cache.
-  const int unchanged_;
+  // This descriptor refers to LevelDB's file CURRENT, if it opened.  That file has no unsynced
+  // data, so syncing it only flushes the disk's write cache.
+  const Descriptor unchanged_;
 };
 
 // A lock on a database directory.  It uses LevelDB's own locking, so it also excludes databases
@@ -191,12 +188,12 @@ class MachineFiles final : public Files {
     const int flags = how == Opening::kRead   ? O_RDONLY
                       : how == Opening::kKeep ? O_RDWR | O_CREAT
                                               : O_RDWR | O_CREAT | O_TRUNC;
-    const int descriptor = ::open(path.c_str(), flags | O_CLOEXEC, 0600);
-    if (descriptor < 0) return errno;
+    Descriptor descriptor = open_descriptor(path, flags);
+    if (!descriptor.is_open()) return errno;
     if (how == Opening::kPatient) {
-      *file = std::make_unique<PatientFile>(path, descriptor, gaps_);
+      *file = std::make_unique<PatientFile>(path, std::move(descriptor), gaps_);
     } else {
-      *file = std::make_unique<MachineFile>(descriptor, gaps_);
+      *file = std::make_unique<MachineFile>(std::move(descriptor), gaps_);
     }
     return 0;
   }
@@ -204,8 +201,7 @@ class MachineFiles final : public Files {
   int lock(const std::string& path, std::unique_ptr<HeldLock>* held) override {
     // LevelDB would create the file with the mode 0644.  A file that exists must not be opened
     // here, because closing it would release a lock that this process holds.
-    const int made = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-    if (made >= 0) ::close(made);
+    open_descriptor(path, O_WRONLY | O_CREAT | O_EXCL).close();
     leveldb::FileLock* lock = nullptr;
     errno = 0;
     if (!leveldb::Env::Default()->LockFile(path, &lock).ok()) return errno != 0 ? errno : EAGAIN;
@@ -246,11 +242,8 @@ class MachineFiles final : public Files {
   }
 
   int sync_directory(const std::string& path) override {
-    const int descriptor = ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (descriptor < 0) return errno;
-    const int error = result_if_supported(::fsync(descriptor));
-    ::close(descriptor);
-    return error;
+    const Descriptor directory = open_descriptor(path, O_RDONLY | O_DIRECTORY);
+    return directory.is_open() ? result_if_supported(::fsync(directory.get())) : errno;
   }
 
   void schedule(void (*work)(void*), void* argument) override {

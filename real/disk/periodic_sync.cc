@@ -10,6 +10,8 @@
 #include <pthread.h>
 #include <unistd.h>
 
+#include "real/wire/descriptor.h"
+
 namespace holdfast::real {
 
 PeriodicSync::PeriodicSync(std::string path, Duration period) : path_(std::move(path)) {
@@ -42,12 +44,11 @@ void PeriodicSync::run(Duration period) {
 }
 
 void PeriodicSync::sync() {
-  const int file = ::open(path_.c_str(), O_RDONLY | O_CLOEXEC);
+  const Descriptor file = open_descriptor(path_, O_RDONLY);
   // If the file cannot be opened, as when the process is short of descriptors, it is marked as
   // changed again, so that the next periodic sync retries.
-  if (file < 0) return note_change();
-  if (::fdatasync(file) != 0) error_ = errno;
-  ::close(file);
+  if (!file.is_open()) return note_change();
+  if (::fdatasync(file.get()) != 0) error_ = errno;
 }
 
 }  // namespace holdfast::real

@@ -3,12 +3,12 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include "real/wire/descriptor.h"
+
 namespace holdfast::real {
 
 void mark_as_service(const std::string& directory) {
-  const int fd =
-      ::open((directory + "/" + kServiceMark).c_str(), O_RDONLY | O_CREAT | O_CLOEXEC, 0600);
-  if (fd >= 0) ::close(fd);
+  open_descriptor(directory + "/" + kServiceMark, O_RDONLY | O_CREAT).close();
 }
 
 StoreResult<void> check_no_service(const std::string& directory) {

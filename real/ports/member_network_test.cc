@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "real/ports/test_machine.h"
+#include "real/wire/descriptor.h"
 
 namespace holdfast::real {
 namespace {
@@ -34,16 +35,12 @@ class BlackHole {
     }
   }
 
-  ~BlackHole() {
-    for (const int fd : sockets_)
-      ::close(fd);
-    ::freeaddrinfo(at_);
-  }
+  ~BlackHole() { ::freeaddrinfo(at_); }
 
  private:
   int make() {
-    sockets_.push_back(::socket(at_->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
-    return sockets_.back();
+    sockets_.emplace_back(::socket(at_->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+    return sockets_.back().get();
   }
 
   // Adds one connection to the backlog.  Returns false if the backlog is full.
@@ -55,7 +52,7 @@ class BlackHole {
   }
 
   addrinfo* at_ = nullptr;
-  std::vector<int> sockets_;
+  std::vector<Descriptor> sockets_;
 };
 
 class MemberNetworkTest : public ::testing::Test {

@@ -19,6 +19,7 @@
 #include "protocol/env/check.h"
 
 #include "real/ports/machine.h"
+#include "real/wire/descriptor.h"
 
 namespace holdfast::real {
 
@@ -96,24 +97,20 @@ inline constexpr bool kSanitizerWantsDescriptors = false;
 class CallsWithoutDescriptors {
  public:
   explicit CallsWithoutDescriptors(std::uint16_t port) {
-    for (int& caller : callers_)
-      caller = ::socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    for (Descriptor& caller : callers_)
+      caller = Descriptor(::socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
     HOLDFAST_CHECK(::getrlimit(RLIMIT_NOFILE, &before_) == 0);
     // The kernel assigns the lowest free descriptor, so those below the last socket are in use.
     rlimit full = before_;
-    full.rlim_cur = static_cast<rlim_t>(callers_.back());
+    full.rlim_cur = static_cast<rlim_t>(callers_.back().get());
     HOLDFAST_CHECK(::setrlimit(RLIMIT_NOFILE, &full) == 0);
     const sockaddr_in at{
         .sin_family = AF_INET, .sin_port = htons(port), .sin_addr = {htonl(INADDR_LOOPBACK)}};
-    for (const int caller : callers_)
-      ::connect(caller, reinterpret_cast<const sockaddr*>(&at), sizeof(at));
+    for (const Descriptor& caller : callers_)
+      ::connect(caller.get(), reinterpret_cast<const sockaddr*>(&at), sizeof(at));
   }
 
-  ~CallsWithoutDescriptors() {
-    restore_limit();
-    for (const int caller : callers_)
-      ::close(caller);
-  }
+  ~CallsWithoutDescriptors() { restore_limit(); }
 
   CallsWithoutDescriptors(const CallsWithoutDescriptors&) = delete;
   CallsWithoutDescriptors& operator=(const CallsWithoutDescriptors&) = delete;
@@ -122,7 +119,7 @@ class CallsWithoutDescriptors {
   void restore_limit() { HOLDFAST_CHECK(::setrlimit(RLIMIT_NOFILE, &before_) == 0); }
 
  private:
-  std::array<int, 8> callers_{};
+  std::array<Descriptor, 8> callers_;
   rlimit before_{};
 };
 

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "real/ports/event_loop.h"
+#include "real/wire/descriptor.h"
 
 namespace holdfast::real {
 
@@ -26,20 +27,18 @@ class TestPeer {
     ::inet_pton(AF_INET, "127.0.0.1", &to.sin_addr);
     // A receive timeout, so that a failing test does not hang.
     const timeval late{.tv_sec = 20, .tv_usec = 0};
-    ::setsockopt(fd_, SOL_SOCKET, SO_RCVTIMEO, &late, sizeof(late));
-    EXPECT_EQ(::connect(fd_, reinterpret_cast<const sockaddr*>(&to), sizeof(to)), 0);
+    ::setsockopt(fd_.get(), SOL_SOCKET, SO_RCVTIMEO, &late, sizeof(late));
+    EXPECT_EQ(::connect(fd_.get(), reinterpret_cast<const sockaddr*>(&to), sizeof(to)), 0);
   }
 
-  ~TestPeer() { ::close(fd_); }
-
-  void say(const std::string& text) { ::send(fd_, text.data(), text.size(), MSG_NOSIGNAL); }
+  void say(const std::string& text) { ::send(fd_.get(), text.data(), text.size(), MSG_NOSIGNAL); }
 
   // Reads until at least `bytes` bytes have arrived or the connection has ended, and returns them.
   std::string hear(std::size_t bytes = SIZE_MAX) {
     std::string heard;
     char buffer[4096];
     while (heard.size() < bytes) {
-      const ssize_t got = ::recv(fd_, buffer, sizeof(buffer), 0);
+      const ssize_t got = ::recv(fd_.get(), buffer, sizeof(buffer), 0);
       if (got <= 0) break;
       heard.append(buffer, static_cast<std::size_t>(got));
     }
@@ -47,7 +46,7 @@ class TestPeer {
   }
 
  private:
-  int fd_;
+  Descriptor fd_;
 };
 
 // Runs `body` on a separate thread, and runs the loop until `body` returns.

@@ -10,6 +10,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include "real/wire/descriptor.h"
 #include "real/wire/whole_file.h"
 
 namespace holdfast::tools {
@@ -46,30 +47,18 @@ std::string make_folder_of(const std::string& path) {
   return problem_with(folder.string(), "make the folder", problem.value());
 }
 
-// Writes all of `bytes`.  Returns 0 on success, or else an errno value.
-int write_all(int file, std::string_view bytes) {
-  while (!bytes.empty()) {
-    const ssize_t written = ::write(file, bytes.data(), bytes.size());
-    if (written < 0 && errno == EINTR) continue;
-    if (written < 0) return errno;
-    bytes.remove_prefix(static_cast<std::size_t>(written));
-  }
-  return 0;
-}
-
-// Closes the file, and returns the earlier `error`, or else the errno value of close().  A network
-// file system may report a full disk only when the file is closed.
-int close_after(int file, int error) {
-  if (::close(file) != 0 && error == 0) error = errno;
-  return error;
+// Returns 0, or the errno value of the write or else of close().
+int write_and_close_file(real::Descriptor file, std::string_view content) {
+  const int error = real::write_all(file.get(), content);
+  return error != 0 ? error : file.close();
 }
 
 // Writes directly to a terminal, a pipe or /dev/null.  The usual way, renaming a temporary file to
 // `path`, would replace the device.
 std::string write_to_device(const std::string& path, std::string_view content) {
-  const int file = ::open(path.c_str(), O_WRONLY | O_CLOEXEC);
-  if (file < 0) return problem_with(path, "write", errno);
-  const int error = close_after(file, write_all(file, content));
+  real::Descriptor file = real::open_descriptor(path, O_WRONLY);
+  if (!file.is_open()) return problem_with(path, "write", errno);
+  const int error = write_and_close_file(std::move(file), content);
   return error == 0 ? "" : problem_with(path, "write", error);
 }
 
@@ -77,11 +66,9 @@ std::string write_to_device(const std::string& path, std::string_view content) {
 // do not need to.
 void sync_folder_of(const std::string& path) {
   const fs::path folder = fs::path(path).parent_path();
-  const int file =
-      ::open(folder.empty() ? "." : folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (file < 0) return;
-  ::fsync(file);
-  ::close(file);
+  const real::Descriptor file =
+      real::open_descriptor(folder.empty() ? "." : folder.string(), O_RDONLY | O_DIRECTORY);
+  if (file.is_open()) ::fsync(file.get());
 }
 
 // Returns the name of the temporary file that is written and then renamed to `path`.  The name is
@@ -114,11 +101,11 @@ std::string write_file(const std::string& name, std::string_view content) {
   const fs::path target = fs::canonical(name, missing);
   const std::string path = missing ? name : target.string();
   const std::string draft = draft_name(path);
-  const int file = ::open(draft.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0666);
-  if (file < 0) return problem_with(path, "write", errno);
-  int error = write_all(file, content);
-  if (error == 0 && ::fsync(file) != 0) error = errno;
-  error = close_after(file, error);
+  real::Descriptor file = real::open_descriptor(draft, O_WRONLY | O_CREAT | O_EXCL, 0666);
+  if (!file.is_open()) return problem_with(path, "write", errno);
+  int error = real::write_all(file.get(), content);
+  if (error == 0 && ::fsync(file.get()) != 0) error = errno;
+  if (error == 0) error = file.close();
   if (error == 0 && ::rename(draft.c_str(), path.c_str()) != 0) error = errno;
   if (error != 0) {
     ::unlink(draft.c_str());
@@ -130,9 +117,9 @@ std::string write_file(const std::string& name, std::string_view content) {
 
 std::string append_file(const std::string& path, std::string_view content) {
   if (std::string problem = make_folder_of(path); !problem.empty()) return problem;
-  const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0666);
-  if (file < 0) return problem_with(path, "append to", errno);
-  const int error = close_after(file, write_all(file, content));
+  real::Descriptor file = real::open_descriptor(path, O_WRONLY | O_CREAT | O_APPEND, 0666);
+  if (!file.is_open()) return problem_with(path, "append to", errno);
+  const int error = write_and_close_file(std::move(file), content);
   return error == 0 ? "" : problem_with(path, "append to", error);
 }
 

@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "real/wire/descriptor.h"
 #include "real/wire/test_folder.h"
 
 namespace holdfast::tools {
@@ -72,12 +73,11 @@ TEST(Files, ThatAreLinksOrPipesStayThem) {
   EXPECT_TRUE(std::filesystem::is_symlink(folder.path("link")));
 
   ASSERT_EQ(::mkfifo(folder.path("pipe").c_str(), 0600), 0);
-  const int reader = ::open(folder.path("pipe").c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-  ASSERT_GE(reader, 0);
+  const real::Descriptor reader = real::open_descriptor(folder.path("pipe"), O_RDONLY | O_NONBLOCK);
+  ASSERT_TRUE(reader.is_open());
   EXPECT_EQ(write_file(folder.path("pipe"), "three"), "");
   std::array<char, 10> read{};
-  EXPECT_EQ(::read(reader, read.data(), read.size()), 5);
-  ::close(reader);
+  EXPECT_EQ(::read(reader.get(), read.data(), read.size()), 5);
   EXPECT_TRUE(std::filesystem::is_fifo(folder.path("pipe")));
   EXPECT_EQ(folder.count(), 3);
 }

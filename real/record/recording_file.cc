@@ -25,36 +25,20 @@ constexpr std::size_t kHeadBytes = 16;
 // only one input of the member, or the outputs that this input caused.
 constexpr std::uint64_t kMessageBytesMax = std::uint64_t{1} << 30;
 
-bool write_all(int file, std::string_view bytes) {
-  while (!bytes.empty()) {
-    const ssize_t written = ::write(file, bytes.data(), bytes.size());
-    if (written < 0 && errno == EINTR) continue;
-    if (written < 0) return false;
-    bytes.remove_prefix(static_cast<std::size_t>(written));
-  }
-  return true;
-}
-
 }  // namespace
 
 tl::expected<std::unique_ptr<RecordingWriter>, std::string> RecordingWriter::create(
     const std::string& path) {
-  const int file = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-  if (file < 0) {
+  Descriptor file = open_descriptor(path, O_WRONLY | O_CREAT | O_EXCL);
+  if (!file.is_open()) {
     return tl::unexpected(path + ": cannot be created: " + system_text(errno) +
                           (errno == EEXIST ? "; name a file that does not exist yet" : ""));
   }
-  std::unique_ptr<RecordingWriter> made(new RecordingWriter(file, kMagic.size()));
-  if (!write_all(file, kMagic)) {
-    const int why = errno;
+  if (const int why = write_all(file.get(), kMagic)) {
     ::unlink(path.c_str());
     return tl::unexpected(path + ": cannot be written: " + system_text(why));
   }
-  return made;
-}
-
-RecordingWriter::~RecordingWriter() {
-  ::close(file_);
+  return std::unique_ptr<RecordingWriter>(new RecordingWriter(std::move(file), kMagic.size()));
 }
 
 bool RecordingWriter::add(const google::protobuf::MessageLite& message) {
@@ -69,13 +53,13 @@ bool RecordingWriter::add(const google::protobuf::MessageLite& message) {
   put_number(head, hash_bytes(head), 4);
   put_number(head, hash_bytes(body), 8);
   buffer_.replace(0, kHeadBytes, head);
-  if (write_all(file_, buffer_)) {
+  const int why = write_all(file_.get(), buffer_);
+  if (why == 0) {
     size_ += buffer_.size();
     return true;
   }
-  const int why = errno;
   // If the truncation fails too, the reader finds a torn message at the end of the file.
-  maybe(::ftruncate(file_, static_cast<off_t>(size_)) == 0);
+  maybe(::ftruncate(file_.get(), static_cast<off_t>(size_)) == 0);
   errno = why;
   return false;
 }

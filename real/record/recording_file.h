@@ -9,8 +9,11 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include <tl/expected.hpp>
+
+#include "real/wire/descriptor.h"
 
 namespace google::protobuf {
 class MessageLite;
@@ -24,8 +27,6 @@ class RecordingWriter {
   static tl::expected<std::unique_ptr<RecordingWriter>, std::string> create(
       const std::string& path);
 
-  ~RecordingWriter();
-
   RecordingWriter(const RecordingWriter&) = delete;
   RecordingWriter& operator=(const RecordingWriter&) = delete;
 
@@ -34,9 +35,9 @@ class RecordingWriter {
   bool add(const google::protobuf::MessageLite& message);
 
  private:
-  RecordingWriter(int file, std::uint64_t size) : file_(file), size_(size) {}
+  RecordingWriter(Descriptor file, std::uint64_t size) : file_(std::move(file)), size_(size) {}
 
-  int file_;
+  Descriptor file_;
   std::uint64_t size_;
   std::string buffer_;
 };

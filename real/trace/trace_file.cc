@@ -62,24 +62,24 @@ struct TraceFile::Head {
   std::uint32_t end;
 };
 
-TraceFile::TraceFile(std::string path, int file, Size size)
+TraceFile::TraceFile(std::string path, Descriptor file, Size size)
     : path_(std::move(path)),
-      file_(file),
+      file_(std::move(file)),
       size_(size) {}
 
 TraceFile::Result TraceFile::create(const std::string& path, const TraceHead& head, Size size) {
   HOLDFAST_REQUIRE(size.windows != 1 && size.window_bytes % 4096 == 0);
   const int mode = size.windows == 0 ? O_EXCL : O_TRUNC;
-  const int file = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | mode, 0600);
-  if (file < 0) {
+  Descriptor file = open_descriptor(path, O_RDWR | O_CREAT | mode);
+  if (!file.is_open()) {
     return tl::unexpected(path + ": cannot be created: " + system_text(errno) +
                           (errno == EEXIST ? "; name a file that does not exist yet" : ""));
   }
-  std::unique_ptr<TraceFile> made(new TraceFile(path, file, size));
+  std::unique_ptr<TraceFile> made(new TraceFile(path, std::move(file), size));
   // A ring is a trace file of fixed size that overwrites its oldest events.  It is allocated whole
   // here, so that it never runs out of space later.
   const std::size_t bytes = made->first_bytes();
-  const int error = ::posix_fallocate(file, 0, static_cast<off_t>(bytes));
+  const int error = ::posix_fallocate(made->file_.get(), 0, static_cast<off_t>(bytes));
   if (error == 0) made->head_ = reinterpret_cast<Head*>(made->map(0, bytes));
   if (made->head_ == nullptr || !made->open_window()) {
     const int why = error == 0 ? errno : error;
@@ -107,9 +107,8 @@ TraceFile::~TraceFile() {
     ::munmap(window_, size_.window_bytes);
     // If the truncation fails, the file ends with zeros, which a reader takes for the end.
     const std::size_t used = kHeadBytes + (windows_opened_ - 1) * size_.window_bytes + at_;
-    maybe(::ftruncate(file_, static_cast<off_t>(used)) == 0);
+    maybe(::ftruncate(file_.get(), static_cast<off_t>(used)) == 0);
   }
-  ::close(file_);
 }
 
 std::size_t TraceFile::first_bytes() const {
@@ -148,7 +147,7 @@ void TraceFile::save(std::string_view ring) const {
 bool TraceFile::save_part(std::string_view ring, Part part) const {
   while (part.bytes > 0) {
     const ssize_t count =
-        ::pwrite(file_, ring.data() + part.at, part.bytes, static_cast<off_t>(part.at));
+        ::pwrite(file_.get(), ring.data() + part.at, part.bytes, static_cast<off_t>(part.at));
     if (count < 0 && errno == EINTR) continue;
     if (count <= 0) return false;
     part.at += static_cast<std::size_t>(count);
@@ -165,15 +164,15 @@ char* TraceFile::map(std::size_t offset, std::size_t bytes) const {
                     bytes,
                     PROT_READ | PROT_WRITE,
                     flags,
-                    is_ring() ? -1 : file_,
+                    is_ring() ? -1 : file_.get(),
                     static_cast<off_t>(offset));
   return at == MAP_FAILED ? nullptr : static_cast<char*>(at);
 }
 
 char* TraceFile::map_window(std::size_t offset) const {
   // The blocks are allocated first, because on a full disk a write to a mapped hole raises SIGBUS.
-  const int error =
-      ::posix_fallocate(file_, static_cast<off_t>(offset), static_cast<off_t>(size_.window_bytes));
+  const int error = ::posix_fallocate(
+      file_.get(), static_cast<off_t>(offset), static_cast<off_t>(size_.window_bytes));
   if (error != 0) {
     errno = error;
     return nullptr;
@@ -251,23 +250,23 @@ TraceReader::~TraceReader() {
 }
 
 tl::expected<std::unique_ptr<TraceReader>, std::string> TraceReader::open(const std::string& path) {
-  const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  if (file < 0) return tl::unexpected(path + ": cannot be opened: " + system_text(errno));
+  const Descriptor file = open_descriptor(path, O_RDONLY);
+  if (!file.is_open()) return tl::unexpected(path + ": cannot be opened: " + system_text(errno));
 
   struct stat status {};
 
   void* bytes = MAP_FAILED;
-  const bool is_known = ::fstat(file, &status) == 0;
+  const bool is_known = ::fstat(file.get(), &status) == 0;
   const bool is_short =
       is_known && S_ISREG(status.st_mode) && status.st_size < static_cast<off_t>(kHeadBytes);
   // The magic is checked first, because a large file of another kind may be too large to map.
-  const std::string foreign = S_ISREG(status.st_mode) && !is_short ? problem_of_magic(file) : "";
+  const std::string foreign =
+      S_ISREG(status.st_mode) && !is_short ? problem_of_magic(file.get()) : "";
   if (is_known && !is_short && foreign.empty()) {
-    bytes =
-        ::mmap(nullptr, static_cast<std::size_t>(status.st_size), PROT_READ, MAP_PRIVATE, file, 0);
+    bytes = ::mmap(
+        nullptr, static_cast<std::size_t>(status.st_size), PROT_READ, MAP_PRIVATE, file.get(), 0);
   }
   const int code = S_ISDIR(status.st_mode) ? EISDIR : errno;
-  ::close(file);
   if (is_short)
     return tl::unexpected(path + ": is too short for a trace; give a file of holdfastd --trace");
   if (!foreign.empty()) return tl::unexpected(path + ": " + foreign);

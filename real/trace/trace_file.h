@@ -23,6 +23,7 @@
 #include "protocol/env/node_id.h"
 
 #include "real/trace/trace_ring.h"
+#include "real/wire/descriptor.h"
 
 namespace holdfast::real {
 
@@ -108,7 +109,7 @@ class TraceFile {
   friend class TraceReader;
   struct Head;
 
-  TraceFile(std::string path, int file, Size size);
+  TraceFile(std::string path, Descriptor file, Size size);
 
   bool is_ring() const { return size_.windows > 0; }
 
@@ -123,7 +124,7 @@ class TraceFile {
   char* map(std::size_t offset, std::size_t bytes) const;
 
   std::string path_;
-  int file_;
+  Descriptor file_;
   Size size_;
   Head* head_ = nullptr;
   char* window_ = nullptr;

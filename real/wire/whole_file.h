@@ -16,6 +16,8 @@
 
 #include "protocol/text/units.h"
 
+#include "real/wire/descriptor.h"
+
 namespace holdfast::real {
 
 // Reads the rest of an open file or pipe.  The error is an errno value.  It is EFBIG if there are
@@ -51,10 +53,9 @@ inline std::string read_problem(int error, std::uint64_t bytes_max) {
 // Reads the whole file at `path`.  The error is the message from read_problem().
 inline tl::expected<std::string, std::string> read_whole_file(const std::string& path,
                                                               std::uint64_t bytes_max) {
-  const int file = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  if (file < 0) return tl::unexpected(read_problem(errno, bytes_max));
-  auto content = read_to_end(file, bytes_max);
-  ::close(file);
+  const Descriptor file = open_descriptor(path, O_RDONLY);
+  if (!file.is_open()) return tl::unexpected(read_problem(errno, bytes_max));
+  auto content = read_to_end(file.get(), bytes_max);
   if (!content) return tl::unexpected(read_problem(content.error(), bytes_max));
   return std::move(*content);
 }

@@ -36,12 +36,9 @@ bool looks_like_utf16(std::string_view line) {
 LineReader::LineReader(const std::string& path, Warn warn)
     : name_(path == "-" ? "standard input" : "--lines: " + path),
       warn_(std::move(warn)) {
-  file_ = path == "-" ? STDIN_FILENO : ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
+  if (path != "-") opened_ = real::open_descriptor(path, O_RDONLY);
+  file_ = path == "-" ? STDIN_FILENO : opened_.get();
   if (file_ < 0) problem_ = name_ + " cannot be read: " + real::system_text(errno);
-}
-
-LineReader::~LineReader() {
-  if (file_ > STDERR_FILENO) ::close(file_);
 }
 
 std::optional<std::string> LineReader::next(Wait wait) {

@@ -8,6 +8,8 @@
 #include <optional>
 #include <string>
 
+#include "real/wire/descriptor.h"
+
 namespace holdfast::tools {
 
 // The highest value that a cluster's configuration may give to its limit on the size of an entry
@@ -22,7 +24,6 @@ class LineReader {
   // a byte order mark, and carriage returns.  Those bytes are not removed from the lines.  Input in
   // UTF-16 is an error.
   LineReader(const std::string& path, Warn warn);
-  ~LineReader();
 
   LineReader(const LineReader&) = delete;
   LineReader& operator=(const LineReader&) = delete;
@@ -47,6 +48,8 @@ class LineReader {
 
   const std::string name_;
   const Warn warn_;
+  // `file_` is the standard input, or else the descriptor in `opened_`.
+  real::Descriptor opened_;
   int file_ = -1;
   std::string buffer_;
   // The next line starts at the offset `begin_` in `buffer_`, and has no newline before the offset

@@ -26,25 +26,22 @@ tl::unexpected<SetupError> cannot_write(const fs::path& path, int problem, const
       problem == ENOSPC || problem == EDQUOT ? ExitCode::kDiskFull : ExitCode::kStorage});
 }
 
-// write_and_close(), write_new() and write_draft() return an errno value, or 0.
-int write_and_close(int out, const std::string& text) {
-  const ssize_t written = ::write(out, text.data(), text.size());
-  int problem = written < 0 ? errno : std::cmp_less(written, text.size()) ? ENOSPC : 0;
-  if (problem == 0 && ::fsync(out) != 0) problem = errno;
-  ::close(out);
-  return problem;
+// write_and_sync(), write_new() and write_draft() return an errno value, or 0.
+int write_and_sync(int out, const std::string& text) {
+  if (const int problem = real::write_all(out, text)) return problem;
+  return ::fsync(out) == 0 ? 0 : errno;
 }
 
 int write_new(const fs::path& path, const File& file) {
   std::error_code error;
   fs::create_directories(path.parent_path(), error);
   if (error) return error.value();
-  const int out = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-  if (out < 0) return errno;
+  const real::Descriptor out = real::open_descriptor(path, O_WRONLY | O_CREAT | O_EXCL);
+  if (!out.is_open()) return errno;
   // The umask narrows only the folders.  A file keeps its mode when it is copied to its machine,
   // where it belongs to root, and the member must read it.
-  if (!file.is_secret) (void)::fchmod(out, 0644);
-  return write_and_close(out, file.text);
+  if (!file.is_secret) (void)::fchmod(out.get(), 0644);
+  return write_and_sync(out.get(), file.text);
 }
 
 struct Replacement {
@@ -70,14 +67,13 @@ int write_draft(const File& file, std::vector<Replacement>& drafts) {
        at.increment(error))
     if (at->path().filename().string().starts_with(prefix)) ::unlink(at->path().c_str());
   std::string draft = target.parent_path() / (prefix + "XXXXXX");
-  const int out = ::mkostemp(draft.data(), O_CLOEXEC);
-  if (out < 0) return errno;
+  const real::Descriptor out(::mkostemp(draft.data(), O_CLOEXEC));
+  if (!out.is_open()) return errno;
   drafts.push_back({draft, target});
-  if (::fchown(out, old.st_uid, old.st_gid) == 0 && ::fchmod(out, old.st_mode & 0777) == 0)
-    return write_and_close(out, file.text);
-  const int problem = errno;
-  ::close(out);
-  return problem;
+  if (::fchown(out.get(), old.st_uid, old.st_gid) == 0 &&
+      ::fchmod(out.get(), old.st_mode & 0777) == 0)
+    return write_and_sync(out.get(), file.text);
+  return errno;
 }
 
 }  // namespace
@@ -87,13 +83,9 @@ tl::unexpected<SetupError> bad_usage(std::string text) {
 }
 
 FolderLock::FolderLock(const fs::path& folder, Manner manner)
-    : file_(::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)),
-      is_busy_(::flock(file_, LOCK_EX | (manner == kTry ? LOCK_NB : 0)) != 0 &&
+    : file_(real::open_descriptor(folder, O_RDONLY | O_DIRECTORY)),
+      is_busy_(::flock(file_.get(), LOCK_EX | (manner == kTry ? LOCK_NB : 0)) != 0 &&
                errno == EWOULDBLOCK) {}
-
-FolderLock::~FolderLock() {
-  if (file_ >= 0) ::close(file_);
-}
 
 SetupResult<std::string> read_setup_file(const fs::path& path) {
   auto text = real::read_whole_file(path, kSetupFileBytesMax);

@@ -10,6 +10,7 @@
 #include <tl/expected.hpp>
 
 #include "real/config/exit_code.h"
+#include "real/wire/descriptor.h"
 
 namespace holdfast::tools {
 
@@ -42,13 +43,12 @@ class FolderLock {
   FolderLock(const std::filesystem::path& folder, Manner manner);
   FolderLock(const FolderLock&) = delete;
   FolderLock& operator=(const FolderLock&) = delete;
-  ~FolderLock();
 
   // Returns true if kTry has found that another command has the lock.
   bool is_busy() const { return is_busy_; }
 
  private:
-  const int file_;
+  const real::Descriptor file_;
   const bool is_busy_;
 };
 

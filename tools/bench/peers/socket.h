@@ -18,6 +18,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "real/wire/descriptor.h"
+
 #include "tools/bench/peers/load.h"
 
 namespace holdfast::peers {
@@ -28,24 +30,19 @@ class Socket {
   Socket(const std::string& host, std::uint16_t port) : fd_(::socket(AF_INET, SOCK_STREAM, 0)) {
     sockaddr_in to{.sin_family = AF_INET, .sin_port = htons(port), .sin_addr = {}};
     if (::inet_pton(AF_INET, host.c_str(), &to.sin_addr) != 1) fail("the address must be numeric");
-    if (::connect(fd_, reinterpret_cast<const sockaddr*>(&to), sizeof(to)) != 0) {
+    if (::connect(fd_.get(), reinterpret_cast<const sockaddr*>(&to), sizeof(to)) != 0) {
       fail(host + ": " + std::strerror(errno));
     }
     const int on = 1;
-    ::setsockopt(fd_, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
-    ::fcntl(fd_, F_SETFL, O_NONBLOCK);
+    ::setsockopt(fd_.get(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
+    ::fcntl(fd_.get(), F_SETFL, O_NONBLOCK);
   }
-
-  ~Socket() { ::close(fd_); }
-
-  Socket(const Socket&) = delete;
-  Socket& operator=(const Socket&) = delete;
 
   // Returns the descriptor and the events to poll for.  Set `more` if the caller has data to send
   // that it has not passed to put() yet.
   pollfd handle(bool more) const {
     const int events = more || sent_ < out_.size() ? POLLIN | POLLOUT : POLLIN;
-    return {.fd = fd_, .events = static_cast<short>(events), .revents = 0};
+    return {.fd = fd_.get(), .events = static_cast<short>(events), .revents = 0};
   }
 
   void put(std::string_view bytes) { out_ += bytes; }
@@ -53,7 +50,8 @@ class Socket {
   // Sends as many of the bytes queued by put() as the kernel accepts without blocking.
   void flush() {
     while (sent_ < out_.size()) {
-      const ssize_t sent = ::send(fd_, out_.data() + sent_, out_.size() - sent_, MSG_NOSIGNAL);
+      const ssize_t sent =
+          ::send(fd_.get(), out_.data() + sent_, out_.size() - sent_, MSG_NOSIGNAL);
       if (sent < 0 && errno == EAGAIN) return;
       if (sent < 0) fail(std::strerror(errno));
       sent_ += static_cast<std::size_t>(sent);
@@ -67,7 +65,7 @@ class Socket {
   void receive(const Use& use) {
     std::array<char, 64 << 10> buffer;
     while (true) {
-      const ssize_t got = ::recv(fd_, buffer.data(), buffer.size(), 0);
+      const ssize_t got = ::recv(fd_.get(), buffer.data(), buffer.size(), 0);
       if (got == 0) fail("the server closed the connection");
       if (got < 0 && errno == EAGAIN) return;
       if (got < 0) fail(std::strerror(errno));
@@ -76,7 +74,7 @@ class Socket {
   }
 
  private:
-  const int fd_;
+  const real::Descriptor fd_;
   std::string out_;
   std::size_t sent_ = 0;
 };

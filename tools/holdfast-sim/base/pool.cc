@@ -9,7 +9,6 @@
 #include <fstream>
 #include <new>
 
-#include <fcntl.h>
 #include <fmt/format.h>
 #include <poll.h>
 #include <sys/mman.h>
@@ -19,7 +18,9 @@
 
 #include "protocol/env/check.h"
 
+#include "real/program/child.h"
 #include "real/program/interrupt.h"
+#include "real/wire/descriptor.h"
 
 namespace holdfast::tools {
 namespace {
@@ -43,21 +44,11 @@ constexpr std::uint64_t kFoundSoFar = std::uint64_t{1} << 63;
 }
 
 // Returns false if the reader has closed the pipe.
-bool write_all(int fd, std::string_view bytes) {
-  while (!bytes.empty()) {
-    const ssize_t written = ::write(fd, bytes.data(), bytes.size());
-    if (written < 0 && errno == EINTR) continue;
-    if (written <= 0) return false;
-    bytes.remove_prefix(static_cast<std::size_t>(written));
-  }
-  return true;
-}
-
 bool write_message(int fd, const SeedRecord& record, std::uint64_t flag) {
   const std::string bytes = save(record);
   const std::uint64_t size = bytes.size() | flag;
   const std::string_view head(reinterpret_cast<const char*>(&size), sizeof size);
-  return write_all(fd, head) && write_all(fd, bytes);
+  return real::write_all(fd, head) == 0 && real::write_all(fd, bytes) == 0;
 }
 
 std::string content_of(int file) {
@@ -94,10 +85,10 @@ struct Pool::Shared {
 struct Pool::Worker {
   pid_t pid = 0;
   unsigned number = 0;
-  // `results` is this process's end of the worker's pipe, or -1 if the worker is not running.
-  int results = -1;
+  // `results` is this process's end of the worker's pipe.  It is open while the worker runs.
+  real::Descriptor results;
   // `errors` is a file in memory that receives the worker's standard error.
-  int errors = -1;
+  real::Descriptor errors;
   std::string buffer;
   // `found` holds the violations of the worker's current run, in case the worker dies in that run.
   std::vector<ViolationRecord> found;
@@ -117,28 +108,25 @@ Pool::Pool(const Options& options, Work work, MakeCrashRecord record_death)
   for (unsigned i = 0; i < jobs; ++i) {
     Worker& worker = *workers_.emplace_back(std::make_unique<Worker>());
     worker.number = i;
-    worker.errors = ::memfd_create("stderr of a worker", MFD_CLOEXEC);
-    if (worker.errors < 0) die("cannot make a buffer for a worker's standard error");
+    worker.errors = real::Descriptor(::memfd_create("stderr of a worker", MFD_CLOEXEC));
+    if (!worker.errors.is_open()) die("cannot make a buffer for a worker's standard error");
     start(worker);
   }
 }
 
 Pool::~Pool() {
   for (const auto& worker : workers_) {
-    if (worker->results >= 0) {
-      ::kill(worker->pid, SIGKILL);
-      ::close(worker->results);
-      ::waitpid(worker->pid, nullptr, 0);
-    }
-    ::close(worker->errors);
+    if (!worker->results.is_open()) continue;
+    ::kill(worker->pid, SIGKILL);
+    ::waitpid(worker->pid, nullptr, 0);
   }
   ::munmap(shared_, sizeof(Shared));
 }
 
 void Pool::start(Worker& worker) {
-  int ends[2];
-  if (::pipe2(ends, O_CLOEXEC) != 0) die("cannot make a pipe");
-  empty(worker.errors);
+  auto ends = real::make_pipe();
+  if (!ends) die("cannot make a pipe");
+  empty(worker.errors.get());
   worker.found.clear();
   worker.killed = false;
   // Without the flush, both parent and child would write the buffered output.
@@ -146,12 +134,11 @@ void Pool::start(Worker& worker) {
   worker.pid = ::fork();
   if (worker.pid < 0) die("cannot start a worker");
   if (worker.pid > 0) {
-    ::close(ends[1]);
-    worker.results = ends[0];
+    worker.results = std::move(ends->read_end);
     return;
   }
-  ::close(ends[0]);
-  worker.results = ends[1];
+  ends->read_end.close();
+  worker.results = std::move(ends->write_end);
   work(worker);
 }
 
@@ -191,9 +178,9 @@ void Pool::work(Worker& worker) {
   ::signal(SIGINT, SIG_IGN);
   ::signal(SIGTERM, SIG_IGN);
   ::signal(SIGPIPE, SIG_IGN);
-  ::dup2(worker.errors, STDERR_FILENO);
+  ::dup2(worker.errors.get(), STDERR_FILENO);
   Shared::Slot& slot = shared_->slots[worker.number];
-  SharedDispatcher dispatcher(shared_->interrupted, slot, worker.results);
+  SharedDispatcher dispatcher(shared_->interrupted, slot, worker.results.get());
   while (!shared_->stopped) {
     const std::uint64_t index = shared_->next.fetch_add(1);
     if (index >= options_.count) break;
@@ -207,7 +194,7 @@ void Pool::work(Worker& worker) {
       record.output = content_of(STDERR_FILENO);
       empty(STDERR_FILENO);
     }
-    if (!write_message(worker.results, record, 0)) ::_exit(1);
+    if (!write_message(worker.results.get(), record, 0)) ::_exit(1);
     slot.current = 0;
   }
   ::_exit(0);
@@ -216,7 +203,7 @@ void Pool::work(Worker& worker) {
 bool Pool::over() const {
   if (options_.here) return shared_->stopped || shared_->next >= options_.count;
   return arrived_.empty() && std::all_of(workers_.begin(), workers_.end(), [](const auto& worker) {
-           return worker->results < 0;
+           return !worker->results.is_open();
          });
 }
 
@@ -232,8 +219,9 @@ void Pool::interrupt() {
 std::optional<SeedRecord> Pool::pop() {
   if (arrived_.empty()) return std::nullopt;
   const auto first = arrived_.begin();
-  const bool complete = std::all_of(
-      workers_.begin(), workers_.end(), [](const auto& worker) { return worker->results < 0; });
+  const bool complete = std::all_of(workers_.begin(), workers_.end(), [](const auto& worker) {
+    return !worker->results.is_open();
+  });
   if (first->first != next_index_ && !complete) return std::nullopt;
   SeedRecord record = std::move(first->second);
   next_index_ = first->first + 1;
@@ -276,8 +264,8 @@ void Pool::listen(Duration tick) {
   std::vector<pollfd> ends;
   std::vector<Worker*> whose;
   for (const auto& worker : workers_) {
-    if (worker->results < 0) continue;
-    ends.push_back({.fd = worker->results, .events = POLLIN, .revents = 0});
+    if (!worker->results.is_open()) continue;
+    ends.push_back({.fd = worker->results.get(), .events = POLLIN, .revents = 0});
     whose.push_back(worker.get());
   }
   const int ready = ::poll(ends.data(), ends.size(), static_cast<int>(tick.ns() / 1'000'000));
@@ -289,7 +277,7 @@ void Pool::listen(Duration tick) {
 
 void Pool::read_from(Worker& worker) {
   char bytes[1 << 16];
-  const ssize_t got = ::read(worker.results, bytes, sizeof bytes);
+  const ssize_t got = ::read(worker.results.get(), bytes, sizeof bytes);
   if (got < 0 && errno == EINTR) return;
   if (got > 0) {
     worker.buffer.append(bytes, static_cast<std::size_t>(got));
@@ -318,11 +306,8 @@ void Pool::take_records(Worker& worker) {
 
 // Handles a worker whose pipe was closed, because the worker has finished or died.
 void Pool::ended(Worker& worker) {
-  int status = 0;
-  while (::waitpid(worker.pid, &status, 0) < 0 && errno == EINTR) {
-  }
-  ::close(worker.results);
-  worker.results = -1;
+  const int status = wait_for_child(worker.pid).value_or(0);
+  worker.results.close();
   worker.buffer.clear();
   Shared::Slot& slot = shared_->slots[worker.number];
   const std::uint64_t current = slot.current.exchange(0);
@@ -352,7 +337,7 @@ void Pool::ended(Worker& worker) {
 }
 
 std::string Pool::last_words(const Worker& worker) const {
-  return content_of(worker.errors);
+  return content_of(worker.errors.get());
 }
 
 void Pool::kill_the_stuck() {
@@ -362,7 +347,8 @@ void Pool::kill_the_stuck() {
   const std::int64_t latest = now_ns() - (is_overdue ? 0 : options_.patience.ns());
   for (const auto& worker : workers_) {
     const Shared::Slot& slot = shared_->slots[worker->number];
-    if (worker->results < 0 || worker->killed || slot.current == 0 || slot.began_ns > latest) {
+    if (!worker->results.is_open() || worker->killed || slot.current == 0 ||
+        slot.began_ns > latest) {
       continue;
     }
     worker->killed = true;

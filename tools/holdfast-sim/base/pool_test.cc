@@ -10,6 +10,8 @@
 #include <gtest/gtest.h>
 #include <unistd.h>
 
+#include "real/wire/descriptor.h"
+
 namespace holdfast::tools {
 namespace {
 
@@ -139,21 +141,18 @@ TEST(Pool, ARunThatExitsWithZeroIsACrash) {
 }
 
 TEST(Pool, InterruptEndsARunThatIsBlocked) {
-  std::array<int, 2> began{};
-  ASSERT_EQ(::pipe(began.data()), 0);
+  const real::Pipe began = real::make_pipe().value();
   Pool pool(
       {},
       [&](std::uint64_t index, Pool::Dispatcher&) {
-        if (::write(began[1], "x", 1) == 1) ::pause();
+        if (::write(began.write_end.get(), "x", 1) == 1) ::pause();
         return plain(index);
       },
       buried);
   char byte = 0;
-  ASSERT_EQ(::read(began[0], &byte, 1), 1);
+  ASSERT_EQ(::read(began.read_end.get(), &byte, 1), 1);
   pool.interrupt();
   EXPECT_THAT(all_of(pool), SizeIs(0));
-  for (const int end : began)
-    ::close(end);
 }
 
 TEST(Pool, StopLetsRunsEnd) {

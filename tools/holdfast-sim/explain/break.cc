@@ -4,6 +4,7 @@
 #include <cerrno>
 #include <cstdlib>
 #include <cstring>
+#include <filesystem>
 #include <fstream>
 #include <iterator>
 #include <vector>
@@ -11,6 +12,8 @@
 #include <fmt/format.h>
 #include <sys/mman.h>
 #include <unistd.h>
+
+#include "real/wire/descriptor.h"
 
 #include "gdb_script.h"
 #include "scenarios/cluster/cluster.h"
@@ -76,20 +79,13 @@ std::vector<std::string> own_arguments() {
 std::string script_path() {
   // The descriptor lacks MFD_CLOEXEC, because gdb must inherit it.
   const int file = ::memfd_create("holdfast.py", 0);
-  if (file < 0) return "";
-  std::string_view rest = kGdbScript;
-  while (!rest.empty()) {
-    const ssize_t written = ::write(file, rest.data(), rest.size());
-    if (written <= 0) return "";
-    rest.remove_prefix(static_cast<std::size_t>(written));
-  }
+  if (file < 0 || real::write_all(file, kGdbScript) != 0) return "";
   return fmt::format("/proc/self/fd/{}", file);
 }
 
 std::string own_program() {
-  char path[4096];
-  const ssize_t size = ::readlink("/proc/self/exe", path, sizeof path);
-  return size <= 0 ? "" : std::string(path, static_cast<std::size_t>(size));
+  std::error_code ignored;
+  return std::filesystem::read_symlink("/proc/self/exe", ignored);
 }
 
 }  // namespace

@@ -9,11 +9,11 @@
 #include <fmt/format.h>
 #include <sys/resource.h>
 #include <sys/time.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "protocol/env/check.h"
 
+#include "real/program/child.h"
 #include "real/trace/stack_overflow.h"
 
 #include "tools/holdfast-sim/base/pool.h"
@@ -51,13 +51,6 @@ void abort_if_guarded() {
   if (active_guard != nullptr && active_guard->activity().is_in_code) std::abort();
 }
 
-int wait_for(pid_t child) {
-  int status = 0;
-  while (::waitpid(child, &status, 0) < 0 && errno == EINTR) {
-  }
-  return status;
-}
-
 // The searching process sends the details of its crash to a forked reporter through a pipe.  Both
 // run the same program, so values are sent as their raw bytes.
 struct PipeEnd {
@@ -86,9 +79,9 @@ struct PipeEnd {
   }
 
   bool pass_bytes(char* bytes, std::size_t size) const {
+    if (writes) return real::write_all(file, {bytes, size}) == 0;
     for (std::size_t at = 0; at < size;) {
-      const ssize_t done =
-          writes ? ::write(file, bytes + at, size - at) : ::read(file, bytes + at, size - at);
+      const ssize_t done = ::read(file, bytes + at, size - at);
       if (done == 0 || (done < 0 && errno != EINTR)) return false;
       if (done > 0) at += static_cast<std::size_t>(done);
     }
@@ -107,13 +100,12 @@ ExploreGuard::ExploreGuard(std::string title, const std::function<void(const Dea
   std::fflush(nullptr);
   // The child waits to report a crash of this process, with the events that led to it.  If the
   // child cannot be started, a crash is still reported, but without those events.
-  if (std::array<int, 2> ends{}; ::pipe2(ends.data(), O_CLOEXEC) == 0) {
+  if (auto ends = real::make_pipe()) {
     reporter_ = ::fork();
-    ::close(ends[reporter_ == 0 ? 1 : 0]);
-    pipe_ = ends[reporter_ == 0 ? 0 : 1];
+    pipe_ = std::move(reporter_ == 0 ? ends->read_end : ends->write_end);
   }
   if (reporter_ == 0) {
-    if (Death death; PipeEnd{.file = pipe_}.pass(death)) {
+    if (Death death; PipeEnd{.file = pipe_.get()}.pass(death)) {
       set_processor_timer(3 * kHangSeconds);
       report(death);
       std::fflush(nullptr);
@@ -143,8 +135,8 @@ ExploreGuard::~ExploreGuard() {
   for (std::size_t i = 0; i < kSignals.size(); ++i)
     ::sigaction(kSignals[i], &handlers_before_[i], nullptr);
   active_guard = nullptr;
-  if (pipe_ >= 0) ::close(pipe_);
-  if (reporter_ > 0) wait_for(reporter_);
+  pipe_.close();
+  if (reporter_ > 0) (void)wait_for_child(reporter_);
 }
 
 // This signal handler allocates memory, which goes wrong if the heap is corrupt or locked.  A
@@ -187,13 +179,13 @@ void ExploreGuard::tell_reporter(const std::string& violation) {
               .events = activity_.events()};
   ::alarm(0);
   std::signal(SIGPIPE, SIG_IGN);
-  if (PipeEnd{.file = pipe_, .writes = true}.pass(death)) wait_for(reporter_);
+  if (PipeEnd{.file = pipe_.get(), .writes = true}.pass(death)) (void)wait_for_child(reporter_);
 }
 
 bool kills_a_process(const std::function<void()>& code) {
   std::fflush(nullptr);
   const pid_t child = ::fork();
-  if (child != 0) return child > 0 && wait_for(child) != 0;
+  if (child != 0) return child > 0 && wait_for_child(child).value_or(0) != 0;
   const int nowhere = ::open("/dev/null", O_WRONLY);
   ::dup2(nowhere, STDOUT_FILENO);
   ::dup2(nowhere, STDERR_FILENO);

@@ -17,6 +17,7 @@
 
 #include <sys/types.h>
 
+#include "real/wire/descriptor.h"
 #include "sim/explore/driver/exploration.h"
 
 namespace holdfast::tools {
@@ -60,7 +61,7 @@ class ExploreGuard {
   explore::Activity activity_;
   std::array<struct sigaction, kSignals.size()> handlers_before_{};
   pid_t reporter_ = -1;
-  int pipe_ = -1;
+  real::Descriptor pipe_;
   bool is_dying_ = false;
   std::int64_t sleeps_ = 0;
 };

@@ -15,6 +15,7 @@
 
 #include "real/program/build.h"
 #include "real/program/files.h"
+#include "real/wire/descriptor.h"
 
 #include "tools/holdfast-sim/base/input.h"
 #include "tools/holdfast-sim/base/judges_off.h"
@@ -38,25 +39,16 @@ class LedgerLock {
  public:
   explicit LedgerLock(const std::string& ledger) {
     const auto folder = std::filesystem::absolute(ledger).parent_path();
-    file_ = ::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    exists_ = file_ >= 0;
-    held_ = exists_ && ::flock(file_, LOCK_EX | LOCK_NB) == 0;
+    file_ = real::open_descriptor(folder, O_RDONLY | O_DIRECTORY);
+    held_ = exists() && ::flock(file_.get(), LOCK_EX | LOCK_NB) == 0;
   }
 
-  ~LedgerLock() {
-    if (exists_) ::close(file_);
-  }
-
-  LedgerLock(const LedgerLock&) = delete;
-  LedgerLock& operator=(const LedgerLock&) = delete;
-
-  bool exists() const { return exists_; }
+  bool exists() const { return file_.is_open(); }
 
   bool held() const { return held_; }
 
  private:
-  int file_ = -1;
-  bool exists_ = false;
+  real::Descriptor file_;
   bool held_ = false;
 };
 

@@ -3,6 +3,7 @@
 #include <array>
 #include <chrono>
 #include <csignal>
+#include <cstdio>
 #include <cstring>
 #include <stdexcept>
 
@@ -10,7 +11,6 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 #include <poll.h>
-#include <spawn.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
@@ -18,7 +18,9 @@
 
 #include "protocol/text/units.h"
 
+#include "real/program/child.h"
 #include "real/program/interrupt.h"
+#include "real/wire/descriptor.h"
 
 namespace holdfast::exec {
 namespace {
@@ -58,17 +60,15 @@ struct CommandEnd {
   ::signal(SIGHUP, [](int) { ::kill(0, SIGKILL); });
   ::prctl(PR_SET_PDEATHSIG, SIGHUP);
   if (::getppid() != parent) ::_exit(1);
-  std::vector<char*> arguments;
-  for (const std::string& word : command.words)
-    arguments.push_back(const_cast<char*>(word.c_str()));
-  arguments.push_back(nullptr);
-  pid_t child = 0;
   CommandEnd end;
-  end.error =
-      ::chdir(command.folder.c_str()) != 0
-          ? errno
-          : ::posix_spawn(&child, arguments[0], nullptr, nullptr, arguments.data(), ::environ);
-  if (end.error == 0) TEMP_FAILURE_RETRY(::waitpid(child, &end.status, 0));
+  if (::chdir(command.folder.c_str()) != 0) {
+    end.error = errno;
+  } else if (const auto child =
+                 tools::start_child({.words = command.words, .input = STDIN_FILENO})) {
+    end.status = tools::wait_for_child(*child).value_or(0);
+  } else {
+    end.error = child.error();
+  }
   (void)!::write(report, &end, sizeof end);
   ::kill(0, SIGKILL);
   ::_exit(1);
@@ -78,49 +78,48 @@ struct CommandEnd {
 // simulator is interrupted.
 std::optional<CommandEnd> run(const ServerTest::CheckCommand& command,
                               std::array<int, 3> standard) {
-  std::array<int, 2> report{};
-  if (::pipe2(report.data(), O_CLOEXEC) != 0) return CommandEnd{errno};
+  auto report = real::make_pipe();
+  if (!report) return CommandEnd{report.error()};
+  // The forked process must not inherit buffered output, because start_child() flushes it.
+  std::fflush(nullptr);
   const pid_t parent = ::getpid();
   const pid_t leader = ::fork();
   if (leader == 0) {
     for (int descriptor = 0; const int wanted : standard)
       ::dup2(wanted, descriptor++);
-    supervise(command, parent, report[1]);
+    supervise(command, parent, report->write_end.get());
   }
   std::optional<CommandEnd> end = leader < 0 ? std::optional(CommandEnd{errno}) : std::nullopt;
-  ::close(report[1]);
+  report->write_end.close();
   const auto deadline =
       std::chrono::steady_clock::now() + std::chrono::nanoseconds(command.limit.ns());
   while (!end && std::chrono::steady_clock::now() < deadline && tools::interrupt_signal() == 0) {
-    pollfd entry{report[0], POLLIN, 0};
+    pollfd entry{report->read_end.get(), POLLIN, 0};
     // If the command has killed its own process group, the pipe closes without a report.  `end`
     // then keeps the status SIGKILL.
     if (::poll(&entry, 1, 50) == 1)
-      (void)!::read(report[0], &end.emplace(CommandEnd{0, SIGKILL}), sizeof *end);
+      (void)!::read(entry.fd, &end.emplace(CommandEnd{0, SIGKILL}), sizeof *end);
   }
   if (leader > 0) {
     ::setpgid(leader, leader);
     ::kill(-leader, SIGKILL);
-    TEMP_FAILURE_RETRY(::waitpid(leader, nullptr, 0));
+    (void)tools::wait_for_child(leader);
   }
-  ::close(report[0]);
   return end;
 }
 
 // Returns the end of the command as run() does, and its standard output.
 std::pair<std::optional<CommandEnd>, std::string> ask(const ServerTest::CheckCommand& command,
                                                       const std::string& input) {
-  const int in = ::memfd_create("history", MFD_CLOEXEC);
-  const int out = ::memfd_create("objection", MFD_CLOEXEC);
+  const real::Descriptor in(::memfd_create("history", MFD_CLOEXEC));
+  const real::Descriptor out(::memfd_create("objection", MFD_CLOEXEC));
   const std::optional<CommandEnd> end =
-      ::pwrite(in, input.data(), input.size(), 0) == std::ssize(input)
-          ? run(command, {in, out, STDERR_FILENO})
+      ::pwrite(in.get(), input.data(), input.size(), 0) == std::ssize(input)
+          ? run(command, {in.get(), out.get(), STDERR_FILENO})
           : CommandEnd{ENOMEM};
   std::string output(4000, '\0');
   output.resize(
-      static_cast<std::size_t>(std::max(::pread(out, output.data(), output.size(), 0), 0L)));
-  ::close(in);
-  ::close(out);
+      static_cast<std::size_t>(std::max(::pread(out.get(), output.data(), output.size(), 0), 0L)));
   return {end, output.substr(0, output.find_last_not_of('\n') + 1)};
 }
 
@@ -133,19 +132,17 @@ std::string input_of(const Call& call) {
 bool is_idle(const ServerTest::CheckCommand& command) {
   // The input is a pipe, because reading consumes a pipe's bytes even if the command opens
   // /dev/stdin again.  So any bytes that are left afterwards were not read.
-  std::array<int, 2> in{};
-  if (::pipe2(in.data(), O_CLOEXEC) != 0) return false;
+  auto in = real::make_pipe();
+  if (!in) return false;
   const std::string line = line_of({.number = 1, .name = "trial"});
-  (void)!::write(in[1], line.data(), line.size());
-  ::close(in[1]);
-  const int nowhere = ::open("/dev/null", O_WRONLY | O_CLOEXEC);
+  if (real::write_all(in->write_end.get(), line) != 0) return false;
+  in->write_end.close();
+  const real::Descriptor nowhere = real::open_descriptor("/dev/null", O_WRONLY);
   const auto end =
       run({command.words, command.folder, std::min(command.limit, Duration::seconds(2))},
-          {in[0], nowhere, nowhere});
+          {in->read_end.get(), nowhere.get(), nowhere.get()});
   char first = 0;
-  const bool is_unread = ::read(in[0], &first, 1) == 1 && first == line.front();
-  ::close(in[0]);
-  ::close(nowhere);
+  const bool is_unread = ::read(in->read_end.get(), &first, 1) == 1 && first == line.front();
   return is_unread && end && end->error == 0 && end->status == 0;
 }
 

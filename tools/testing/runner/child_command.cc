@@ -7,7 +7,6 @@
 #include <cstdlib>
 #include <cstring>
 
-#include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
@@ -15,6 +14,8 @@
 #include <unistd.h>
 
 #include "real/program/build.h"
+#include "real/program/child.h"
+#include "real/wire/descriptor.h"
 
 #include "tools/holdfast-sim/base/record.h"
 #include "tools/testing/runner/program.h"
@@ -50,9 +51,7 @@ std::string read_to_end(int file, std::FILE* copy) {
 
 CommandOutput output_of_child(pid_t child, int output, int errors) {
   const std::string complaints = read_to_end(errors, stderr);
-  int status = 0;
-  while (::waitpid(child, &status, 0) < 0 && errno == EINTR) {
-  }
+  const int status = wait_for_child(child).value_or(0);
   ::lseek(output, 0, SEEK_SET);
   const std::string text = read_to_end(output, nullptr);
   if (!WIFEXITED(status))
@@ -64,20 +63,18 @@ CommandOutput output_of_child(pid_t child, int output, int errors) {
 
 CommandOutput run_in_child(const testing::Definition& simulation, std::vector<std::string> words) {
   std::fflush(nullptr);
-  std::array<int, 2> errors{-1, -1};
-  const int output = ::memfd_create("output", MFD_CLOEXEC);
-  const pid_t child = output >= 0 && ::pipe2(errors.data(), O_CLOEXEC) == 0 ? ::fork() : -1;
+  const real::Descriptor output(::memfd_create("output", MFD_CLOEXEC));
+  auto errors = real::make_pipe();
+  const pid_t child = output.is_open() && errors ? ::fork() : -1;
+  if (child < 0)
+    return {kExitUsage, fmt::format("cannot start a process: {}", std::strerror(errno))};
   if (child == 0) {
-    ::dup2(output, STDOUT_FILENO);
-    ::dup2(errors[1], STDERR_FILENO);
+    ::dup2(output.get(), STDOUT_FILENO);
+    ::dup2(errors->write_end.get(), STDERR_FILENO);
     become_command(simulation, words);
   }
-  CommandOutput result{kExitUsage, fmt::format("cannot start a process: {}", std::strerror(errno))};
-  ::close(errors[1]);
-  if (child > 0) result = output_of_child(child, output, errors[0]);
-  ::close(errors[0]);
-  ::close(output);
-  return result;
+  errors->write_end.close();
+  return output_of_child(child, output.get(), errors->read_end.get());
 }
 
 }  // namespace holdfast::tools

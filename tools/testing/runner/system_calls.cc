@@ -174,10 +174,9 @@ void answer(int listener, seccomp_notif_resp response) {
 
 std::string_view read_about(pid_t thread, const char* name, std::span<char> buffer) {
   std::snprintf(buffer.data(), buffer.size(), "/proc/self/task/%d/%s", thread, name);
-  const int file = ::open(buffer.data(), O_RDONLY | O_CLOEXEC);
-  if (file < 0) return {};
-  const ssize_t size = ::read(file, buffer.data(), buffer.size());
-  ::close(file);
+  const real::Descriptor file(::open(buffer.data(), O_RDONLY | O_CLOEXEC));
+  if (!file.is_open()) return {};
+  const ssize_t size = ::read(file.get(), buffer.data(), buffer.size());
   return {buffer.data(), static_cast<std::size_t>(std::max<ssize_t>(size, 0))};
 }
 
@@ -185,6 +184,8 @@ std::string_view read_about(pid_t thread, const char* name, std::span<char> buff
 
 std::string_view system_call_name(long number) {
   static constexpr std::pair<long, std::string_view> kNames[] = {
+#include "real/wire/descriptor.h"
+
 #include "system_call_names.inc"
   };
   for (const auto& [known, name] : kNames)

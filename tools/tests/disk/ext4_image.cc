@@ -1,6 +1,5 @@
 #include "tools/tests/disk/ext4_image.h"
 
-#include <array>
 #include <cerrno>
 #include <fstream>
 #include <iterator>
@@ -10,16 +9,18 @@
 #include <fcntl.h>
 #include <linux/loop.h>
 #include <sched.h>
-#include <spawn.h>
 #include <sys/ioctl.h>
 #include <sys/mount.h>
-#include <sys/wait.h>
+#include <sys/stat.h>
 #include <unistd.h>
+
+#include "real/program/child.h"
 
 namespace holdfast::ext4 {
 namespace {
 
 namespace fs = std::filesystem;
+using real::Descriptor;
 
 constexpr off_t kImageBytes = 32 << 20;
 // These are EXT4_IOC_SHUTDOWN and EXT4_GOING_FLAGS_NOLOGFLUSH, which older headers lack.
@@ -32,28 +33,35 @@ Result must(Result result, const std::string& what) {
   return result;
 }
 
-Descriptor make_image(std::string path) {
-  Descriptor image(path, O_RDWR | O_CREAT | O_EXCL);
+Descriptor must_open(const std::string& path, int flags) {
+  const std::string what = "open " + path;
+  Descriptor file = real::open_descriptor(path, flags);
+  must(file.get(), what);
+  return file;
+}
+
+struct stat status_of(const Descriptor& file) {
+  struct stat result = {};
+  must(::fstat(file.get(), &result), "fstat");
+  return result;
+}
+
+Descriptor make_image(const std::string& path) {
+  Descriptor image = must_open(path, O_RDWR | O_CREAT | O_EXCL);
   must(::ftruncate(image.get(), kImageBytes), path);
   // By default, an image of this size would get smaller blocks and inodes than a disk.
-  std::array<std::string, 4> words{"mkfs.ext4", "-qb4096", "-Tdefault", std::move(path)};
-  std::array<char*, words.size() + 1> arguments{};
-  for (std::size_t i = 0; i < words.size(); ++i)
-    arguments.at(i) = words.at(i).data();
-  pid_t child = 0;
-  int status = 0;
-  if (::posix_spawnp(&child, arguments[0], nullptr, nullptr, arguments.data(), environ) != 0 ||
-      ::waitpid(child, &status, 0) != child || status != 0)
+  const auto made = tools::run_child({.words = {"mkfs.ext4", "-qb4096", "-Tdefault", path}});
+  if (!made || made->exit_code != 0)
     throw std::runtime_error("mkfs.ext4 is missing or has failed; it is in the package e2fsprogs");
   return image;
 }
 
 // Returns the path of a loop device that was free, and a descriptor that keeps it attached.
 std::pair<std::string, Descriptor> attach(const Descriptor& image) {
-  const Descriptor control("/dev/loop-control", O_RDWR);
+  const Descriptor control = must_open("/dev/loop-control", O_RDWR);
   const int number = must(::ioctl(control.get(), LOOP_CTL_GET_FREE), "find a free loop device");
   const std::string path = "/dev/loop" + std::to_string(number);
-  Descriptor device(path, O_RDWR);
+  Descriptor device = must_open(path, O_RDWR);
   loop_config config{};
   config.fd = static_cast<std::uint32_t>(image.get());
   config.info.lo_flags = LO_FLAGS_AUTOCLEAR;
@@ -63,20 +71,6 @@ std::pair<std::string, Descriptor> attach(const Descriptor& image) {
 }
 
 }  // namespace
-
-Descriptor::Descriptor(const std::string& path, int flags)
-    : number_(must(::open(path.c_str(), flags | O_CLOEXEC, 0600), "open " + path)) {}
-
-Descriptor::~Descriptor() {
-  if (number_ >= 0) ::close(number_);
-}
-
-struct stat Descriptor::status() const {
-  struct stat result {};
-
-  must(::fstat(number_, &result), "fstat");
-  return result;
-}
 
 Ext4Image::Ext4Image(const fs::path& folder)
     : mount_point_(folder / "mounted"),
@@ -100,11 +94,11 @@ void Ext4Image::mount() {
 // A shutdown of any other file system would take it away from the whole machine.  So the call uses
 // the very descriptor that has been checked.
 void Ext4Image::shut_down() const {
-  const Descriptor root(mount_point_, O_RDONLY | O_DIRECTORY);
+  const Descriptor root = must_open(mount_point_, O_RDONLY | O_DIRECTORY);
   loop_info64 backing{};
   must(::ioctl(device_.second.get(), LOOP_GET_STATUS64, &backing), "ask " + device_.first);
-  if (root.status().st_dev != device_.second.status().st_rdev ||
-      backing.lo_device != image_.status().st_dev || backing.lo_inode != image_.status().st_ino)
+  if (status_of(root).st_dev != status_of(device_.second).st_rdev ||
+      backing.lo_device != status_of(image_).st_dev || backing.lo_inode != status_of(image_).st_ino)
     throw std::runtime_error(mount_point_ + " is not the mounted image, so it is not shut down");
   must(::ioctl(root.get(), kShutDown, &kWithoutFlush), "shut the image down");
 }
@@ -117,7 +111,7 @@ void Ext4Image::perform(const Step& step, std::vector<Descriptor>& files) const 
     using enum Step::Kind;
     switch (step.kind) {
       case kCreate:
-        return files.emplace_back(path, O_RDWR | O_CREAT | O_EXCL).get();
+        return files.emplace_back(must_open(path, O_RDWR | O_CREAT | O_EXCL)).get();
       case kMakeDirectory:
         return ::mkdir(path.c_str(), 0700);
       case kRename:
@@ -137,16 +131,16 @@ void Ext4Image::perform(const Step& step, std::vector<Descriptor>& files) const 
       case kFdatasync:
         return ::fdatasync(file);
       case kFsyncDirectory:
-        return ::fsync(Descriptor(path, O_RDONLY).get());
+        return ::fsync(must_open(path, O_RDONLY).get());
       case kFdatasyncDirectory:
-        return ::fdatasync(Descriptor(path, O_RDONLY).get());
+        return ::fdatasync(must_open(path, O_RDONLY).get());
       case kSyncEverything:
-        return ::syncfs(Descriptor(top_, O_RDONLY).get());
+        return ::syncfs(must_open(top_, O_RDONLY).get());
       case kWriteBack:
         return ::sync_file_range(
             file, at, kPageBytes, SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER);
       case kCommit: {
-        const Descriptor other(mount_point_ + "/other", O_RDWR | O_CREAT);
+        const Descriptor other = must_open(mount_point_ + "/other", O_RDWR | O_CREAT);
         must(::fchmod(other.get(), 0600), "fchmod");
         return ::fsync(other.get());
       }
@@ -165,7 +159,7 @@ DiskState Ext4Image::crash_after(const std::vector<Step>& steps) {
     perform(step, files);
   std::map<ino_t, FileNumber> numbers;
   for (const Descriptor& file : files)
-    numbers.emplace(file.status().st_ino, static_cast<FileNumber>(numbers.size()));
+    numbers.emplace(status_of(file).st_ino, static_cast<FileNumber>(numbers.size()));
   shut_down();
   files.clear();
   must(::umount(mount_point_.c_str()), "unmount the image");
@@ -176,7 +170,7 @@ DiskState Ext4Image::crash_after(const std::vector<Step>& steps) {
     const std::string path = entry.path();
     FileNumber& number = state.names[path.substr(top_.size())] = kNoFile;
     if (entry.is_directory()) continue;
-    number = numbers.at(Descriptor(path, O_RDONLY).status().st_ino);
+    number = numbers.at(status_of(must_open(path, O_RDONLY)).st_ino);
     std::ifstream stream(path, std::ios::binary);
     state.contents[number].assign(std::istreambuf_iterator<char>(stream), {});
   }

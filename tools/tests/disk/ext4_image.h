@@ -12,26 +12,11 @@
 #include <utility>
 #include <vector>
 
-#include <sys/stat.h>
+#include "real/wire/descriptor.h"
 
 #include "tools/tests/disk/steps.h"
 
 namespace holdfast::ext4 {
-
-class Descriptor {
- public:
-  Descriptor(const std::string& path, int flags);
-  ~Descriptor();
-
-  Descriptor(Descriptor&& other) noexcept : number_(std::exchange(other.number_, -1)) {}
-
-  int get() const { return number_; }
-
-  struct stat status() const;
-
- private:
-  int number_;
-};
 
 class Ext4Image {
  public:
@@ -48,14 +33,14 @@ class Ext4Image {
 
  private:
   void mount();
-  void perform(const Step& step, std::vector<Descriptor>& files) const;
+  void perform(const Step& step, std::vector<real::Descriptor>& files) const;
   void shut_down() const;
 
   const std::string mount_point_;
   // The directory of the steps, below the mount point.
   const std::string top_;
-  const Descriptor image_;
-  const std::pair<std::string, Descriptor> device_;
+  const real::Descriptor image_;
+  const std::pair<std::string, real::Descriptor> device_;
 };
 
 }  // namespace holdfast::ext4
