@@ -1,6 +1,10 @@
 #include "tools/holdfast-sim/base/input.h"
 
 #include <fstream>
+#include <stdexcept>
+#include <tuple>
+
+#include <nlohmann/json.hpp>
 
 #include "real/program/files.h"
 
@@ -24,17 +28,21 @@ bool has_first_line(const std::string& path, std::string_view line) {
   return begin.substr(0, begin.find_first_of(" \t\r\n", line.size())) == line;
 }
 
+// The callback keeps no value.  A parser that has a callback and keeps the values needs quadratic
+// time for an array of objects, so the caller parses again, without one.
 bool is_nested_too_deep(std::string_view json) {
-  int depth = 0;
-  bool in_string = false;
-  for (std::size_t i = 0; i < json.size() && depth <= kJsonDepthMax; ++i) {
-    const char c = json[i];
-    if (c == '"') in_string = !in_string;
-    if (in_string && c == '\\') ++i;
-    if (!in_string && (c == '[' || c == '{')) ++depth;
-    if (!in_string && (c == ']' || c == '}')) --depth;
+  using Event = nlohmann::json::parse_event_t;
+  const auto limit = [](int depth, Event event, nlohmann::json& /*value*/) {
+    if (depth >= kJsonDepthMax && (event == Event::object_start || event == Event::array_start))
+      throw std::length_error("nested too deep");
+    return false;
+  };
+  try {
+    std::ignore = nlohmann::json::parse(json, limit, false);
+    return false;
+  } catch (const std::length_error&) {
+    return true;
   }
-  return depth > kJsonDepthMax;
 }
 
 }  // namespace holdfast::tools
