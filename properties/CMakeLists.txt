@@ -8,5 +8,4 @@ holdfast_rest_is_for_developers()
 
 add_subdirectory(tests)
 
-add_executable(panel_bench EXCLUDE_FROM_ALL judge_set_bench.cc)
-target_link_libraries(panel_bench PRIVATE holdfast::properties holdfast_warnings benchmark::benchmark_main)
+holdfast_benchmark(judge_set_bench.cc)

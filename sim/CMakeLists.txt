@@ -24,5 +24,4 @@ holdfast_test(sim_conformance_test PROGRAM world_tests
   SOURCES port_conformance_test.cc ${PROJECT_SOURCE_DIR}/protocol/env/conformance/port_conformance.h
   DEPS sim env_conformance)
 
-add_executable(world_bench EXCLUDE_FROM_ALL world_bench.cc)
-target_link_libraries(world_bench PRIVATE holdfast::sim holdfast_warnings benchmark::benchmark)
+holdfast_benchmark(world_bench.cc)

@@ -127,5 +127,3 @@ BENCHMARK(draw_a_plan);
 
 }  // namespace
 }  // namespace holdfast::sim
-
-BENCHMARK_MAIN();

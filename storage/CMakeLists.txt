@@ -34,5 +34,4 @@ holdfast_test(rescue_test PROGRAM storage_tests SOURCES tests/rescue_test.cc DEP
 
 holdfast_fuzz(salvage_fuzz SOURCE repair/salvage_fuzz.cc DEPS storage)
 
-add_executable(store_bench store_bench.cc)
-target_link_libraries(store_bench PRIVATE holdfast::storage holdfast_warnings benchmark::benchmark)
+holdfast_benchmark(store_bench.cc)

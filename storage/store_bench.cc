@@ -130,5 +130,3 @@ BENCHMARK(memory_open)->Arg(500)->Arg(10'000)->Unit(benchmark::kMicrosecond);
 
 }  // namespace
 }  // namespace holdfast::storage
-
-BENCHMARK_MAIN();

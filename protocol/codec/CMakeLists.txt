@@ -40,5 +40,4 @@ holdfast_test(mesos_golden_test PROGRAM encoding_tests SOURCES mesos_golden_test
   LIBS rapidcheck rapidcheck_gtest holdfast_mesos_schema)
 holdfast_fuzz(codec_fuzz SOURCE codec_fuzz.cc DEPS codec)
 
-add_executable(codec_bench codec_bench.cc)
-target_link_libraries(codec_bench PRIVATE holdfast::codec holdfast_warnings benchmark::benchmark)
+holdfast_benchmark(codec_bench.cc)

@@ -102,5 +102,3 @@ BENCHMARK(outline_record);
 
 }  // namespace
 }  // namespace holdfast
-
-BENCHMARK_MAIN();

@@ -7,11 +7,10 @@ holdfast_layer(fiber
 
 holdfast_rest_is_for_developers()
 
-add_executable(fiber_bench EXCLUDE_FROM_ALL fiber_bench.cc)
-target_link_libraries(fiber_bench PRIVATE holdfast::fiber holdfast_warnings benchmark::benchmark)
-
 holdfast_test(fiber_test PROGRAM base_tests
   SOURCES channel_test.cc event_test.cc gather_test.cc schedule_model_test.cc scheduler_test.cc scope_test.cc stack_pool_test.cc state_watch_test.cc
     tick_for_test.h timer_queue_test.cc
   DEPS fiber
   LIBS rapidcheck rapidcheck_gtest)
+
+holdfast_benchmark(fiber_bench.cc)

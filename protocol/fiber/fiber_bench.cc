@@ -1,4 +1,4 @@
-// Measures the cost of fibers.  Run it with `ninja fiber_bench && bin/fiber_bench`.
+// Measures the cost of fibers.
 
 #include <cstdint>
 #include <optional>
@@ -181,5 +181,3 @@ BENCHMARK(live_and_die)->Arg(1)->Arg(10);
 
 }  // namespace
 }  // namespace holdfast
-
-BENCHMARK_MAIN();

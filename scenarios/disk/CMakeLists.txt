@@ -12,5 +12,4 @@ target_compile_definitions(world_tests PRIVATE HOLDFAST_STORED_DIR="${PROJECT_SO
 holdfast_test(file_env_test PROGRAM world_tests
   SOURCES file_env_test.cc DEPS sim_disk storage LIBS rapidcheck rapidcheck_gtest)
 
-add_executable(leveldb_bench leveldb_bench.cc)
-target_link_libraries(leveldb_bench PRIVATE holdfast::sim_disk holdfast::storage holdfast_warnings benchmark::benchmark)
+holdfast_benchmark(leveldb_bench.cc)

@@ -134,5 +134,3 @@ BENCHMARK(submit_and_complete_an_empty_job);
 
 }  // namespace
 }  // namespace holdfast::sim
-
-BENCHMARK_MAIN();

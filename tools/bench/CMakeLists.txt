@@ -1,8 +1,14 @@
 holdfast_schedule_tests()
 
 # ./dev bench
-add_executable(holdfast-bench holdfast_bench.cc workload.cc workload.h heap.h)
-target_link_libraries(holdfast-bench PRIVATE holdfast::tool_common holdfast::scenarios holdfast_warnings benchmark::benchmark)
+get_property(micro_benchmarks GLOBAL PROPERTY HOLDFAST_BENCHMARKS)
+add_executable(holdfast-bench holdfast_bench.cc workload.cc workload.h heap.h ${micro_benchmarks})
+target_link_libraries(holdfast-bench PRIVATE holdfast::tool_common holdfast::scenarios holdfast::codec holdfast::storage
+  holdfast_warnings benchmark::benchmark)
+
+# The filter leaves out the sizes from 10,000 to 99,999, which only repeat a benchmark with more work.
+add_test(NAME benchmarks COMMAND holdfast-bench --once "--benchmark_filter=-/[0-9]{5}(/|$)")
+set_tests_properties(benchmarks PROPERTIES LABELS "${once}" TIMEOUT 120)
 
 # For limits.py.
 add_executable(made-up-backup EXCLUDE_FROM_ALL made_up_backup.cc)

@@ -1,8 +1,12 @@
-// Measures the key figures of the simulator, all in one process on one core.
+// Runs the micro-benchmarks (the files named *_bench.cc), and then measures the key figures of the
+// simulator, all in one process on one core.
 //
 // Each figure is a Google Benchmark of a fixed world.  The table at the end compares the figures
 // with their targets.  Rates are per second of CPU time, which a shared machine disturbs less than
 // wall time.
+//
+// With `--once` as the first argument, each benchmark runs one iteration.  That shows that it still
+// works, but the figures mean nothing.
 
 #include <algorithm>
 #include <cstdio>
@@ -24,12 +28,20 @@ namespace holdfast::bench {
 namespace {
 
 constexpr std::int64_t kSlice = 10;  // seconds of virtual time per iteration
-constexpr int kRepetitions = 3;
-constexpr int kSlices = 20;  // iterations: the log grows to 10,000 entries
-constexpr int kPairs = 61;
-constexpr std::uint64_t kSeeds = 200;
 constexpr std::int64_t kFewRecords = 500;
 constexpr std::int64_t kMoreRecords = 10'000;
+
+struct Effort {
+  int repetitions;
+  int slices;
+  int pairs;
+  int swarms;
+  std::uint64_t seeds;
+};
+
+// In 20 slices, the log grows to 10,000 entries.
+constexpr Effort kFull{.repetitions = 3, .slices = 20, .pairs = 61, .swarms = 2, .seeds = 200};
+constexpr Effort kOnce{.repetitions = 1, .slices = 1, .pairs = 1, .swarms = 1, .seeds = 1};
 
 void count(benchmark::State& state, const Work& work) {
   using benchmark::Counter;
@@ -83,12 +95,12 @@ void account(benchmark::State& state, scenarios::StoreKind store) {
   state.counters["account %"] = 100 * shares[shares.size() / 2];
 }
 
-void swarm(benchmark::State& state) {
+void swarm(benchmark::State& state, std::uint64_t last_seed) {
   StackPool stacks;
   Work work;
   std::uint64_t seeds = 0;
   for (auto _ : state) {
-    for (std::uint64_t seed = 1; seed <= kSeeds; ++seed, ++seeds)
+    for (std::uint64_t seed = 1; seed <= last_seed; ++seed, ++seeds)
       work += run_swarm_seed(seed, stacks);
   }
   count(state, work);
@@ -121,6 +133,7 @@ class BestRunReporter final : public benchmark::ConsoleReporter {
   void ReportRuns(const std::vector<Run>& runs) override {
     ConsoleReporter::ReportRuns(runs);
     for (const Run& run : runs) {
+      has_failure_ = has_failure_ || failed(run);
       if (failed(run) || run.run_type != Run::RT_Iteration) continue;
       const double iterations = static_cast<double>(run.iterations);
       const double cpu = run.cpu_accumulated_time / iterations;
@@ -133,6 +146,8 @@ class BestRunReporter final : public benchmark::ConsoleReporter {
     }
   }
 
+  bool has_failure() const { return has_failure_; }
+
   bool has(const std::string& run) const { return rows_.contains(run); }
 
   double of(const std::string& run, const std::string& figure) const {
@@ -141,6 +156,7 @@ class BestRunReporter final : public benchmark::ConsoleReporter {
 
  private:
   std::map<std::string, std::map<std::string, double>> rows_;
+  bool has_failure_ = false;
 };
 
 void print_row(const char* figure, const char* mark, double value, const char* unit) {
@@ -205,28 +221,31 @@ void stay_on_one_core() {
   (void)sched_setaffinity(0, sizeof set, &set);
 }
 
-void register_all() {
+void register_all(const Effort& effort) {
   using benchmark::RegisterBenchmark;
   using scenarios::StoreKind;
   RegisterBenchmark("steady_leveldb", [](benchmark::State& s) { steady(s, StoreKind::kLevelDb); })
-      ->Iterations(kSlices)
-      ->Repetitions(kRepetitions)
+      ->Iterations(effort.slices)
+      ->Repetitions(effort.repetitions)
       ->Unit(benchmark::kMillisecond);
   RegisterBenchmark("steady_memory", [](benchmark::State& s) { steady(s, StoreKind::kMemory); })
-      ->Iterations(kSlices)
-      ->Repetitions(kRepetitions)
+      ->Iterations(effort.slices)
+      ->Repetitions(effort.repetitions)
       ->Unit(benchmark::kMillisecond);
   RegisterBenchmark("account_leveldb", [](benchmark::State& s) { account(s, StoreKind::kLevelDb); })
-      ->Iterations(kPairs)
+      ->Iterations(effort.pairs)
       ->Unit(benchmark::kMillisecond);
   RegisterBenchmark("account_memory", [](benchmark::State& s) { account(s, StoreKind::kMemory); })
-      ->Iterations(kPairs)
+      ->Iterations(effort.pairs)
       ->Unit(benchmark::kMillisecond);
-  RegisterBenchmark("swarm", swarm)->Iterations(1)->Repetitions(2)->Unit(benchmark::kMillisecond);
+  RegisterBenchmark("swarm", swarm, effort.seeds)
+      ->Iterations(1)
+      ->Repetitions(effort.swarms)
+      ->Unit(benchmark::kMillisecond);
   RegisterBenchmark("restart", restart)
       ->Arg(kFewRecords)
       ->Arg(kFewRecords + kMoreRecords)
-      ->Repetitions(kRepetitions)
+      ->Repetitions(effort.repetitions)
       ->Unit(benchmark::kMicrosecond);
 }
 
@@ -238,13 +257,16 @@ int main(int argc, char** argv) {
     std::printf("%s\n", holdfast::tools::version_line("holdfast-bench").c_str());
     return 0;
   }
+  const bool is_once = argc > 1 && std::string_view(argv[1]) == "--once";
+  std::string no_minimum = "--benchmark_min_time=0";
+  if (is_once) argv[1] = no_minimum.data();
   benchmark::Initialize(&argc, argv);
   if (benchmark::ReportUnrecognizedArguments(argc, argv)) return 2;
-  holdfast::bench::register_all();
+  holdfast::bench::register_all(is_once ? holdfast::bench::kOnce : holdfast::bench::kFull);
   holdfast::bench::stay_on_one_core();
   holdfast::keep_heap();
   holdfast::bench::BestRunReporter reporter;
   benchmark::RunSpecifiedBenchmarks(&reporter);
   holdfast::bench::print_table(reporter);
-  return 0;
+  return reporter.has_failure() ? 1 : 0;
 }

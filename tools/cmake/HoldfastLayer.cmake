@@ -111,6 +111,11 @@ macro(holdfast_rest_is_for_developers)
   endif()
 endmacro()
 
+# Adds a source of micro-benchmarks to the program holdfast-bench (tools/bench).
+function(holdfast_benchmark source)
+  set_property(GLOBAL APPEND PROPERTY HOLDFAST_BENCHMARKS ${CMAKE_CURRENT_SOURCE_DIR}/${source})
+endfunction()
+
 # What every translation unit of ours is compiled with.  The prefix map makes a failed check name
 # `storage/x.cc`, wherever the tree lies, and two checkouts compile to the same program; also under a
 # ccache with a base_dir, which hands the compiler paths from the build folder.
