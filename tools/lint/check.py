@@ -16,7 +16,7 @@ import documents
 import formatting
 import headers
 import literals
-import mutants
+import mutant_files
 import rooms
 import scripts
 import tidy
@@ -31,10 +31,11 @@ CHECKS = {
     "rules": tidy.check,
     "documents": documents.check,
     "texts": literals.check,
-    "mutants": mutants.check,
+    "mutants": mutant_files.check,
     "unlinted": scripts.check_list,
     "flake8": scripts.check_flake8,
     "eslint": scripts.check_eslint,
+    "shellcheck": scripts.check_shellcheck,
     "mypy": scripts.check_mypy,
     "together": together.check,
     "headers": headers.check,

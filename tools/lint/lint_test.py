@@ -15,7 +15,7 @@ sys.path.insert(0, str(HERE))
 import check_layers  # noqa: E402
 import documents  # noqa: E402
 import literals  # noqa: E402
-import mutants  # noqa: E402
+import mutant_files  # noqa: E402
 import replacements  # noqa: E402
 import rooms  # noqa: E402
 import scripts  # noqa: E402
@@ -228,6 +228,9 @@ class Rules(unittest.TestCase):
         "empty-test": "TEST(A, b) {\n  // Later.\n}",
         "empty-test ": "TEST(A, b) {\n  std::vector<int> v;\n  v.push_back(1);\n}",
         "dead-code": "// next = begin + 1;",
+        "error-text": 'void f() {\n  if (failure_->text.starts_with("the disk")) stop();\n}',
+        "error-text ": "void f() {\n  if (status.error().text.find(kWords) == 0) stop();\n}",
+        "error-text  ": 'void f() {\n  if (failed.text == "busy") wait();\n}',
         "banner": "// Copyright somebody.",
         "marker": "int n = 0;  // NOLINT",
     }
@@ -247,6 +250,8 @@ class Rules(unittest.TestCase):
         "struct S {\n  std::map<NodeId, Node*> nodes;\n};",
         "TEST(A, b) {\n  EXPECT_EQ(1, 1);\n}",
         "struct S {\n  void run() { EXPECT_EQ(1, 1); }\n};\nTEST(A, b) {\n  S s;\n  s.run();\n}",
+        "void f() {\n  print(failure.text.substr(0, failure.text.find('\\n')));\n}",
+        'void f() {\n  if (text.starts_with("0x") || failed.text == "") stop();\n}',
         "// It holds, then; the rest follows.",
         "// as the pair (ballot, position);",
         "// lint: allow(double) printed only\nconst double rate = 1;",
@@ -475,7 +480,7 @@ class Literals(unittest.TestCase):
 
 
 class Scripts(unittest.TestCase):
-    """flake8, eslint and mypy look at new scripts, and only at these."""
+    """flake8, eslint, mypy and shellcheck look at new scripts, and only at these."""
 
     UNTYPED = "def twice(n):\n    return 2 * n\n"
     FAULTS = {
@@ -483,6 +488,7 @@ class Scripts(unittest.TestCase):
         "eslint": ("tools/a.js", "const a = 1;\nif (a == b) a();\n",
                    ["tools/a.js:2: eqeqeq: ", "tools/a.js:2: no-undef: 'b' is not defined"]),
         "mypy": ("tools/a.py", UNTYPED, ["tools/a.py:1: no-untyped-def: "]),
+        "shellcheck": ("tools/a", "#!/usr/bin/env bash\nls $1\n", ["tools/a:2: SC2086: "]),
     }
 
     def checked(self, check: str, files: dict[str, str], *unlinted: str) -> tuple[int, str]:
@@ -506,7 +512,8 @@ class Scripts(unittest.TestCase):
     def test_what_does_not_parse(self) -> None:
         for check, (path, _, _) in self.FAULTS.items():
             with self.subTest(check):
-                status, output = self.checked(check, {path: "if (\n"})
+                text = "#!/bin/sh\nif (\n" if check == "shellcheck" else "if (\n"
+                status, output = self.checked(check, {path: text})
                 self.assertEqual(status, 1, output)
                 self.assertIn(f"{path}:", output)
 
@@ -546,7 +553,7 @@ With:
         files = dict(CLEAN) | {"properties/agreement.h": '    .name = "agreement",\n', f"properties/mutants/{name}": text}
         with tempfile.TemporaryDirectory() as folder:
             write(pathlib.Path(folder), files | changed)
-            return [f.text for f in mutants.check(Tree(folder))]
+            return [f.text for f in mutant_files.check(Tree(folder))]
 
     def assert_wrong(self, text, part, **more):
         texts = self.found(text, **more)
@@ -623,7 +630,7 @@ With:
     def test_names_and_strings_match_only_as_a_whole(self):
         for source, old in (("refill();", "fill();"), ('f("a b");', 'f("ab");'), ('f("g();");', "g();"),
                             ('f("a//b");', 'f("a//c");'), ("int x;", "intx;")):
-            with self.assertRaisesRegex(mutants.Refused, "found 0 times"):
+            with self.assertRaisesRegex(mutant_files.Refused, "found 0 times"):
                 self.changed(source, f"Remove:\n{old}\n")
 
     def test_the_rest_of_a_line_stays(self):
@@ -644,17 +651,17 @@ With:
 
     def test_applied_to_all_files_or_to_none(self):
         more = "File: protocol/env/tick.cc\nReplace:\n  return n + 1;\nWith:\n  return n;\n"
-        mutant = mutants.parse("miscount.mutant", self.HEADER + self.CHANGE + more)
+        mutant = mutant_files.parse("miscount.mutant", self.HEADER + self.CHANGE + more)
         self.assertEqual(mutant.files, ("protocol/env/tick.cc", "storage/shelf.cc"))
         with tempfile.TemporaryDirectory() as folder:
             tick, shelf = (pathlib.Path(folder, path) for path in mutant.files)
             write(pathlib.Path(folder), CLEAN)
-            mutants.apply(folder, mutant)
+            mutant_files.apply(folder, mutant)
             self.assertIn("return n;", tick.read_text())
             self.assertNotIn("tick(static", shelf.read_text())
             tick.write_text(CLEAN["protocol/env/tick.cc"])
-            with self.assertRaisesRegex(mutants.Refused, "miscount.mutant: .* found 0 times in storage/shelf.cc"):
-                mutants.apply(folder, mutant)
+            with self.assertRaisesRegex(mutant_files.Refused, "miscount.mutant: .* found 0 times in storage/shelf.cc"):
+                mutant_files.apply(folder, mutant)
             self.assertEqual(tick.read_text(), CLEAN["protocol/env/tick.cc"])
 
 

@@ -1,4 +1,7 @@
-"""flake8 and mypy on Python, eslint on JavaScript; the scripts of unlinted.txt are left alone."""
+"""flake8 and mypy on Python, eslint on JavaScript, shellcheck on shell scripts.
+
+The scripts of unlinted.txt are left alone.
+"""
 
 import concurrent.futures
 import json
@@ -79,6 +82,23 @@ def check_eslint(tree: Tree) -> Iterator[Finding]:
         for message in file["messages"]:
             yield Finding(path, message.get("line", 1), message["ruleId"] or "eslint",
                           message["message"])
+
+
+def _is_shell_script(tree: Tree, path: str) -> bool:
+    with open(tree.root / path, "rb") as file:
+        return path.endswith(".sh") or bool(re.match(rb"#!.*\b(ba|da)?sh\b", file.readline(100)))
+
+
+def check_shellcheck(tree: Tree) -> Iterator[Finding]:
+    # Many shell scripts have no suffix, so every file is a candidate.
+    if not (paths := [path for path in _scripts(tree, "") if _is_shell_script(tree, path)]):
+        return
+    run = _run(tree, ["shellcheck", "--norc", "--format", "json1", "--", *paths])
+    if run.returncode not in (0, 1):
+        yield _failed("shellcheck", run)
+        return
+    for found in json.loads(run.stdout)["comments"]:
+        yield Finding(found["file"], found["line"], f"SC{found['code']}", found["message"])
 
 
 def _check_types(tree: Tree, folder: str, paths: list[str]) -> list[Finding]:

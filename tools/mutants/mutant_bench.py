@@ -7,7 +7,7 @@ import sys
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tools" / "lint"))
 
-import mutants as mutant_files  # noqa: E402
+import mutant_files  # noqa: E402
 from source_copy import Failed, SourceCopy  # noqa: E402
 from tree import Tree  # noqa: E402
 

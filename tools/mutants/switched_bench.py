@@ -18,7 +18,7 @@ _FOLDER = WORK / "switched"
 
 
 class Mutant(Protocol):
-    """What is read of a mutant's file (tools/lint/mutants.py)."""
+    """What is read of a mutant's file (tools/lint/mutant_files.py)."""
 
     name: str
     path: str

@@ -1,8 +1,10 @@
 """./dev mutants in a small project, with stand-ins for the build and for the simulator."""
 
+import graphlib
 import json
 import os
 import pathlib
+import re
 import shutil
 import subprocess
 import sys
@@ -202,3 +204,12 @@ def test_a_mutant_that_does_not_apply_is_named(project):
     project.write("storage/count.cc", "int count();\n")
     output = project.run("miscount", status=2)
     assert "miscount.mutant: 'return 1;' was found 0 times in storage/count.cc" in output
+
+
+def test_the_scripts_import_each_other_in_no_circle():
+    scripts = [*TOOLS.glob("mutants/*.py"), *TOOLS.glob("lint/*.py")]
+    imports = {script.stem: re.findall(r"^ *(?:from|import) (\w+)", script.read_text(), re.M)
+               for script in scripts}
+    # Both folders are in sys.path, so their order would decide what a shared name means.
+    assert len(imports) == len(scripts)
+    graphlib.TopologicalSorter(imports).prepare()

@@ -13,7 +13,7 @@ import tempfile
 import unittest
 
 import documents
-import mutants
+import mutant_files
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 PROGRAM, CTEST, BUILD = sys.argv[1:]
@@ -69,11 +69,11 @@ class Guarantees(unittest.TestCase):
             yield from self.mistakes_in_mutant(row)
 
     def mistakes_in_mutant(self, row):
-        file = ROOT / "properties" / "mutants" / f"{row['mutant']}{mutants.SUFFIX}"
+        file = ROOT / "properties" / "mutants" / f"{row['mutant']}{mutant_files.SUFFIX}"
         if not file.is_file():
             yield f"there is no mutant {row['mutant']}"
             return
-        mutant = mutants.parse(file, file.read_text())
+        mutant = mutant_files.parse(file, file.read_text())
         if row["judge"] and row["judge"] not in mutant.caught_by:
             yield f"Caught-by of {mutant.name} lacks {row['judge']}"
         if not row["judge"] and " ".join(mutant.test) != row["test"]:
