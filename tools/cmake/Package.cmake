@@ -22,7 +22,8 @@ install(FILES ${manual}/holdfast.fish ${manual}/holdfastd.fish ${manual}/holdfas
 set(documents ${PROJECT_SOURCE_DIR}/docs)
 set(proto ${PROJECT_SOURCE_DIR}/real/endpoints/grpc/holdfast.proto)
 install(DIRECTORY ${documents}/ DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/holdfast COMPONENT holdfast)
-install(FILES ${documents}/monitoring/grafana.json ${documents}/monitoring/alerts.yml ${proto}
+install(FILES ${documents}/monitoring/grafana.json ${documents}/monitoring/alerts.yml
+              ${documents}/monitoring/prometheus.yml ${proto}
         DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/holdfast COMPONENT holdfast)
 install(FILES ${from}/copyright DESTINATION ${CMAKE_INSTALL_DATADIR}/doc/holdfast COMPONENT holdfast)
 # The chart's alerts.yml is a link, which would dangle in the package.

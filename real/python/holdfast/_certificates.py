@@ -5,34 +5,38 @@ import os
 import re
 import socket
 import ssl
+import tempfile
 import time
+from collections.abc import Iterator
 from typing import Any
 
 import grpc
 
-from ._config import Path, Tls, text_of
+from ._config import ConfiguredTls, Path, Pem, Tls, current, pem_of
 from ._results import ConfigError
 
 
 class Credentials:
-    """What the three files had at one time."""
+    """The three PEM texts at one time."""
 
-    def __init__(self, tls: Tls, texts: tuple[str, str, str]) -> None:
-        self.texts = texts
-        self.for_grpc: Any = grpc.ssl_channel_credentials(*(text.encode() for text in texts))
+    def __init__(self, pems: tuple[Pem, Pem, Pem]) -> None:
+        self.pems = authority, key, certificate = pems
+        self.for_grpc: Any = grpc.ssl_channel_credentials(*(pem.text.encode() for pem in pems))
         self._context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
         self._context.set_alpn_protocols(["h2"])
         # gRPC would report these mistakes only as connections that fail.
         try:
-            self._context.load_cert_chain(tls.certificate, tls.key)
+            with _as_file(certificate) as certificate_file, _as_file(key) as key_file:
+                self._context.load_cert_chain(certificate_file, key_file)
         except OSError as error:
-            raise ConfigError(f"{tls.key}: tls.key does not belong to the certificate "
-                              f"{tls.certificate}, or one of them is damaged ({error}); copy both "
-                              "files again") from None
+            raise ConfigError(f"{key.file}: tls.key does not belong to the certificate "
+                              f"{certificate.file}, or one of them is damaged ({error}); copy "
+                              "both again") from None
         try:
-            self._context.load_verify_locations(tls.authority)
+            with _as_file(authority) as authority_file:
+                self._context.load_verify_locations(authority_file)
         except OSError as error:
-            raise ConfigError(f"{tls.authority}: tls.authority is damaged ({error}); copy the file "
+            raise ConfigError(f"{authority.file}: tls.authority is damaged ({error}); copy it "
                               "again") from None
 
     def why_refused(self, host: str, endpoints: list[tuple[str, int]], timeout: float) -> str:
@@ -66,29 +70,47 @@ class Certificates:
     """Follows the files, so that a program outlasts a renewal or a change of the authority."""
 
     def __init__(self, tls: Tls) -> None:
-        # The program may change its working directory.
-        self._tls = Tls(*(os.path.join(os.getcwd(), file) if not os.path.isabs(file) else file
-                          for file in (tls.authority, tls.certificate, tls.key)))
-        self._credentials = Credentials(self._tls, self._texts())
+        if not isinstance(tls, ConfiguredTls):
+            # The program may change its working directory.
+            tls = Tls(*(os.path.join(os.getcwd(), file) if not os.path.isabs(file) else file
+                        for file in (tls.authority, tls.certificate, tls.key)))
+        self._tls = tls
+        self._credentials = Credentials(_pems_of(tls))
 
     def current(self) -> Credentials:
         """The last usable files count, because the present ones may be half replaced."""
         with contextlib.suppress(ConfigError):
-            if (texts := self._texts()) != self._credentials.texts:
-                self._credentials = Credentials(self._tls, texts)
+            tls = current(self._tls)
+            if (pems := _pems_of(tls)) != self._credentials.pems:
+                self._credentials = Credentials(pems)
+            self._tls = tls
         return self._credentials
 
-    def _texts(self) -> tuple[str, str, str]:
-        """In the order in which gRPC takes them."""
-        return (_pem_of(self._tls.authority, "tls.authority", "CERTIFICATE"),
-                _pem_of(self._tls.key, "tls.key", "PRIVATE KEY"),
-                _pem_of(self._tls.certificate, "tls.certificate", "CERTIFICATE"))
+
+def _pems_of(tls: Tls) -> tuple[Pem, Pem, Pem]:
+    """In the order in which gRPC takes them."""
+    return (_checked_pem(tls, "authority", "CERTIFICATE"), _checked_pem(tls, "key", "PRIVATE KEY"),
+            _checked_pem(tls, "certificate", "CERTIFICATE"))
 
 
-def _pem_of(file: Path, setting: str, label: str) -> str:
-    text = text_of(file, setting)
-    if not re.search(rf"-----BEGIN [A-Z ]*{label}-----", text):
-        raise ConfigError(f"{file}: {setting} has no {label.lower()}; name a PEM file with one")
-    if re.search(r"BEGIN ENCRYPTED|Proc-Type: 4,ENCRYPTED", text):
-        raise ConfigError(f"{file}: {setting} has a passphrase; remove it with `openssl pkey`")
-    return text
+def _checked_pem(tls: Tls, name: str, label: str) -> Pem:
+    pem = pem_of(tls, name)
+    if not re.search(rf"-----BEGIN [A-Z ]*{label}-----", pem.text):
+        raise ConfigError(f"{pem.file}: tls.{name} has no {label.lower()}; give it a PEM file or "
+                          "text with one")
+    if re.search(r"BEGIN ENCRYPTED|Proc-Type: 4,ENCRYPTED", pem.text):
+        raise ConfigError(f"{pem.file}: tls.{name} has a passphrase; remove it with `openssl pkey`")
+    return pem
+
+
+@contextlib.contextmanager
+def _as_file(pem: Pem) -> Iterator[Path]:
+    """The module ssl takes a key only from a file. On Linux, that file stays in memory."""
+    if not pem.is_inside:
+        yield pem.file
+        return
+    with (open(os.memfd_create("pem"), "wb") if hasattr(os, "memfd_create")
+          else tempfile.NamedTemporaryFile()) as file:
+        file.write(pem.text.encode())
+        file.flush()
+        yield f"/proc/self/fd/{file.name}" if isinstance(file.name, int) else file.name

@@ -297,6 +297,7 @@ def check_exported(expressions, well):
 
 def check_alerts(states, folder):
     promtool("check", "rules", "--lint-fatal", RULES)
+    promtool("check", "config", "--lint-fatal", RULES.with_name("prometheus.yml"))
     alerts = Alerts(states)
     for name, rule in alerts.rules.items():
         check(rule["labels"]["severity"] in ("page", "ticket"), f"{name} has a severity")
