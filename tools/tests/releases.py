@@ -86,6 +86,17 @@ def build(commit: str, root: pathlib.Path = ROOT, *, preset: str = "release",
     return folder
 
 
+def previous_programs() -> pathlib.Path:
+    """The folder that HOLDFAST_PREVIOUS names, or else that of a build of the previous release."""
+    named = os.environ.get("HOLDFAST_PREVIOUS")
+    folder = pathlib.Path(named).resolve() if named else build(
+        PREVIOUS_COMMIT, preset="fast", targets=("holdfast", "holdfastd", "api/staged")) / "bin"
+    said = subprocess.check_output([folder / "holdfastd", "--version"], text=True)
+    if said.split()[1] != PREVIOUS_VERSION:
+        raise ReleaseError(f"{folder} has {said.strip()}, and not {PREVIOUS_VERSION}")
+    return folder
+
+
 class Rollout:
     """Who runs which release: all members begin with the older one, are upgraded one after the
     other, then downgraded, and so on."""

@@ -15,13 +15,16 @@ set_tests_properties(operator_monitoring PROPERTIES
 
 # All but the last take root, and are skipped without it.
 add_test(NAME operator_day2
-  COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/day2_test.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
+  COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/day2_test.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY} manual)
+add_test(NAME operator_takeover
+  COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/day2_test.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY} takeover)
 add_test(NAME operator_container
   COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/container_test.py ${PROJECT_BINARY_DIR})
 add_test(NAME operator_lintian
   COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/lintian_test.py ${PROJECT_BINARY_DIR})
-set_tests_properties(operator_day2 operator_container operator_lintian PROPERTIES
-  LABELS long TIMEOUT 1800 SKIP_RETURN_CODE 77 ENVIRONMENT PYTHONPATH=${PROJECT_SOURCE_DIR}/tools/tests)
+set_tests_properties(operator_day2 operator_takeover operator_container operator_lintian PROPERTIES
+  LABELS long TIMEOUT 3600 SKIP_RETURN_CODE 77
+  ENVIRONMENT PYTHONPATH=${PROJECT_SOURCE_DIR}/tools/tests:${PROJECT_SOURCE_DIR}/tools/tests/manual)
 
 add_library(clock_ahead MODULE clock_ahead.cc)
 target_link_libraries(clock_ahead PRIVATE holdfast_warnings)

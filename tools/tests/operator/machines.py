@@ -6,12 +6,14 @@ They are namespaces on this machine, on a network that leads nowhere else. That 
 import contextlib
 import os
 import pathlib
+import pty
+import shlex
 import shutil
 import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 
 import systemd_apart
 
@@ -19,6 +21,7 @@ PATIENCE = 120  # seconds: for a busy machine
 SKIPPED = 77  # SKIP_RETURN_CODE of ctest
 _APART = "HOLDFAST_MACHINES_APART"
 PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+USER = "ops"  # an ordinary user who may use sudo
 
 # The kernel's settings are shared with this machine, so they are read-only.
 _BOOT = """set -e
@@ -153,26 +156,38 @@ class Machine:
         pid = self._first_pid()
         return pathlib.Path(f"/proc/{pid}/comm").read_text().strip() if pid else ""
 
-    def run(self, line: str) -> tuple[int, str]:
-        """As root types it in a shell there, in /srv: the exit code, and what it printed."""
-        done = subprocess.run(
-            ["nsenter", "--all", f"--target={self._first_pid()}"]
-            + ["bash", "-o", "pipefail", "-ec", f"cd /srv\n{line}"],
-            env={"PATH": PATH, "HOME": "/root", "DEBIAN_FRONTEND": "noninteractive"},
-            stdin=subprocess.DEVNULL,
-            stdout=subprocess.PIPE,
-            stderr=subprocess.STDOUT,
-            text=True,
-            errors="replace",
-            timeout=5 * PATIENCE,
-        )
+    def command(self, line: str, user: str = "root") -> list[str]:
+        """The command that runs the line in a shell of that user there, in the user's home."""
+        home = "/root" if user == "root" else f"/home/{user}"
+        return ["nsenter", "--all", f"--target={self._first_pid()}",
+                "setpriv", f"--reuid={user}", f"--regid={user}", "--init-groups",
+                "env", "-i", f"--chdir={'/srv' if user == 'root' else home}", f"PATH={PATH}",
+                f"HOME={home}", f"USER={user}", "DEBIAN_FRONTEND=noninteractive",
+                "bash", "-o", "pipefail", "-ec", line]
+
+    def run(self, line: str, user: str = "root", answer: str = "") -> tuple[int, str]:
+        """The exit code, and what the line printed.  Root works in /srv.
+
+        With an answer, the standard input is a terminal at which that answer is typed.
+        """
+        with contextlib.ExitStack() as stack:
+            terminal = subprocess.DEVNULL
+            if answer:
+                keyboard, terminal = pty.openpty()
+                stack.callback(os.close, keyboard)
+                stack.callback(os.close, terminal)
+                os.write(keyboard, f"{answer}\n".encode())
+            done = subprocess.run(self.command(line, user), env={"PATH": PATH}, stdin=terminal,
+                                  stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
+                                  errors="replace", timeout=5 * PATIENCE)
         return done.returncode, done.stdout
 
-    def must(self, line: str) -> str:
+    def must(self, line: str, user: str = "root", answer: str = "") -> str:
         """What it printed; the program ends if it fails."""
-        code, output = self.run(line)
+        code, output = self.run(line, user, answer)
         if code != 0:
-            sys.exit(f"FAILED: {self.name}# {line}\nexit {code}\n{output}\n{self.log()[-3000:]}")
+            sys.exit(f"FAILED: {user}@{self.name}: {line}\nexit {code}\n{output}\n"
+                     f"{self.log()[-3000:]}")
         return output
 
     def power_off(self) -> None:
@@ -190,18 +205,25 @@ class Machine:
             os.rmdir(folder)
 
 
-def let_in_by_ssh(admin: Machine, machines: Iterable[Machine]) -> None:
-    """Lets root on `admin` log in to these machines, with a key that exists only there."""
-    admin.must("rm -rf ~/.ssh; mkdir -m 700 ~/.ssh")
-    admin.must("ssh-keygen -qt ed25519 -N '' -f ~/.ssh/id_ed25519")
-    admin.write("root/.ssh/config", "StrictHostKeyChecking accept-new\nLogLevel error\n")
-    key = admin.path("root/.ssh/id_ed25519.pub").read_text()
+def let_in_by_ssh(admin: Machine, machines: Sequence[Machine], user: str = USER) -> None:
+    """Lets the user on `admin` log in to these machines, and nobody else."""
+    for machine in {admin, *machines}:
+        machine.must(f"id {USER} || useradd --create-home --shell /bin/bash {USER}")
+        machine.write(f"etc/sudoers.d/{USER}", f"{USER} ALL=(ALL) NOPASSWD: ALL\n")
+        # The keys and start-up files of this machine's root have nothing to do there.
+        machine.must("chmod 700 /root; rm -rf /root/.ssh /root/.bashrc")
+        machine.must("rm -rf ~/.ssh; mkdir -m 700 ~/.ssh", user)
+    admin.must("ssh-keygen -qt ed25519 -N '' -f ~/.ssh/id_ed25519\n"
+               "printf 'StrictHostKeyChecking accept-new\\nLogLevel error\\n' >~/.ssh/config", user)
+    key = admin.must("cat ~/.ssh/id_ed25519.pub", user)
+    no_root = "" if user == "root" else "-w"
     for machine in machines:
-        machine.write("root/.ssh/authorized_keys", key)
-        # The start-up files of this machine's root have nothing to do there.
-        machine.write("root/.bashrc", "")
-        machine.must("chmod 700 /root /root/.ssh; rm -rf /etc/dropbear; mkdir /etc/dropbear\n"
-                     "systemd-run --quiet --unit=dropbear -p KillMode=process dropbear -F -R -s")
+        machine.must(f"echo {shlex.quote(key)} >~/.ssh/authorized_keys", user)
+        machine.must("! systemctl is-active dropbear || systemctl stop dropbear\n"
+                     "rm -rf /etc/dropbear; mkdir /etc/dropbear\n"
+                     "systemd-run --quiet --collect --unit=dropbear -p KillMode=process "
+                     f"dropbear -F -R -s {no_root}\n"
+                     "until ss -Hltn sport 22 | grep -q .; do sleep 0.05; done")
 
 
 def address_of(index: int) -> str:

@@ -6,7 +6,6 @@ If that folder is the `bin` of a build, a C++ client is compiled with its librar
 
 import json
 import os
-import pathlib
 import subprocess
 import threading
 
@@ -27,13 +26,7 @@ FIRST_ROLES = (("set", "administer", "*"), ("add", "append", "shop"), ("add", "r
 
 @pytest.fixture
 def previous():
-    named = os.environ.get("HOLDFAST_PREVIOUS")
-    folder = pathlib.Path(named).resolve() if named else releases.build(
-        releases.PREVIOUS_COMMIT, preset="fast",
-        targets=("holdfast", "holdfastd", "api/staged")) / "bin"
-    said = subprocess.check_output([folder / "holdfastd", "--version"], text=True)
-    assert said.split()[1] == releases.PREVIOUS_VERSION
-    return folder
+    return releases.previous_programs()
 
 
 def cpp_client(build, folder):
