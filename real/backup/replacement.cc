@@ -34,6 +34,12 @@ constexpr const char* kRestoring = "restoring";
 constexpr const char* kRestored = "restored";
 // An empty folder of this name inside kRestoring marks that the whole backup has been written.
 constexpr const char* kStaged = "staged";
+// A backup that has come as a stream.  A restore reads its input several times.
+constexpr const char* kIncoming = "restoring.backup";
+// An empty folder in old.N names the restore that has set it aside: one of these words, and the id
+// of the restored cluster.
+constexpr const char* kHeirMark = "heir.";
+constexpr const char* kCommitMark = "committed.";
 
 StoreResult<void> outcome_of(int code, const fs::path& path, const char* what) {
   if (code == 0) return {};
@@ -76,9 +82,38 @@ StoreResult<void> remove_folder(const fs::path& folder) {
   return outcome_of(error.value(), folder, "removed");
 }
 
-bool belongs_to(const Config& config, const fs::path& folder) {
+StoreResult<void> remove_durably(const fs::path& path) {
+  if (!is_there(path)) return {};
+  return remove_folder(path).and_then([&] { return sync_folder(path.parent_path()); });
+}
+
+bool belongs_to(std::uint64_t cluster, const fs::path& folder) {
   const auto owner = owner_in(folder / "identity");
-  return owner && owner->cluster == config.cluster && !is_there(folder / "filling");
+  return owner && owner->cluster == cluster && !is_there(folder / "filling");
+}
+
+bool belongs_to_other(std::uint64_t cluster, const fs::path& folder) {
+  const auto owner = owner_in(folder / "identity");
+  return owner && owner->cluster != cluster;
+}
+
+// Returns true if `folder` has a mark of this kind, from any restore.
+bool has_mark(const fs::path& folder, const char* kind) {
+  std::error_code error;
+  for (fs::directory_iterator at(folder, error), end; !error && at != end; at.increment(error))
+    if (at->path().filename().string().starts_with(kind)) return true;
+  return false;
+}
+
+StoreResult<Descriptor> lock_at_once(const fs::path& directory) {
+  const fs::path lock = directory / "lock";
+  Descriptor held = open_descriptor(lock, O_RDWR | O_CREAT);
+  if (!held.is_open()) return tl::unexpected(outcome_of(errno, lock, "opened").error());
+  if (::flock(held.get(), LOCK_EX | LOCK_NB) == 0) return held;
+  return tl::unexpected(StoreError{StoreError::Kind::kLocked,
+                                   directory.string() +
+                                       ": in use by another process; stop it (fuser " +
+                                       lock.string() + " names it) first"});
 }
 
 // Returns the names to move out of `folder`.
@@ -87,8 +122,9 @@ StoreResult<std::vector<std::string>> contents_of(const fs::path& folder) {
   std::error_code error;
   for (fs::directory_iterator at(folder, error), end; !error && at != end; at.increment(error)) {
     const std::string name = at->path().filename();
-    if (name != "lock" && name != "lost+found" && name != kRestoring && name != kStaged &&
-        !name.starts_with("old."))
+    if (name != "lock" && name != "lost+found" && name != kStaged && name != kSwapping &&
+        !name.starts_with(kRestoring) && !name.starts_with("old.") &&
+        !name.starts_with(kHeirMark) && !name.starts_with(kCommitMark))
       names.push_back(name);
   }
   // The file `filling` marks an unfinished directory, whose `identity` must not be trusted, so it
@@ -130,18 +166,20 @@ std::uint64_t last_old_number(const fs::path& directory) {
 // Moves the contents of `directory` into a folder old.N, and returns that folder, or "" if there
 // was nothing to move.  If the last old.N has neither `identity` nor any of the names to move, an
 // interrupted attempt has left it, and it is used again.
-StoreResult<std::string> set_aside(const fs::path& directory) {
+StoreResult<std::string> set_aside(const fs::path& directory, std::uint64_t heir) {
   const auto names = contents_of(directory);
   if (!names) return tl::unexpected(names.error());
   if (names->empty()) return "";
   const std::uint64_t last = last_old_number(directory);
   fs::path old = directory / ("old." + std::to_string(last));
   const auto has = [&](const std::string& name) { return is_there(old / name); };
-  if (last == 0 || has("identity") || std::ranges::any_of(*names, has))
+  if (last == 0 || has("identity") || has_mark(old, kCommitMark) ||
+      std::ranges::any_of(*names, has))
     old = directory / ("old." + std::to_string(last + 1));
-  return make_folder(old).and_then([&] { return move_all(*names, directory, old); }).map([&] {
-    return old.string();
-  });
+  return make_folder(old)
+      .and_then([&] { return make_folder(old / (kHeirMark + std::to_string(heir))); })
+      .and_then([&] { return move_all(*names, directory, old); })
+      .map([&] { return old.string(); });
 }
 
 StoreResult<void> move_up(const fs::path& directory) {
@@ -151,9 +189,20 @@ StoreResult<void> move_up(const fs::path& directory) {
       .and_then([&] { return remove_folder(restored); });
 }
 
-bool is_staged(const Config& config) {
-  const fs::path folder = fs::path(config.self->data_directory) / kRestoring;
-  return belongs_to(config, folder) && is_there(folder / kStaged);
+bool is_staged(std::uint64_t heir, const fs::path& directory) {
+  return belongs_to(heir, directory / kRestoring) && is_there(directory / kRestoring / kStaged);
+}
+
+bool has_restored_data(std::uint64_t heir, const fs::path& directory) {
+  return belongs_to(heir, directory) || belongs_to(heir, directory / kRestored) ||
+         is_staged(heir, directory);
+}
+
+// The mark goes first, so that the rest of an interrupted removal is not taken for a whole backup.
+StoreResult<void> remove_staged(const fs::path& directory) {
+  return remove_durably(directory / kRestoring / kStaged).and_then([&] {
+    return remove_durably(directory / kRestoring);
+  });
 }
 
 // Requires: the folder kRestoring does not exist.
@@ -164,7 +213,7 @@ StoreResult<void> write_backup(const std::string& file,
   Config staged = config;
   staged.self->data_directory = directory / kRestoring;
   auto written = restore(file, staged, at, DataDirectory::Cleanup::kByCaller);
-  if (written) return written;
+  if (written) return make_folder(directory / kRestoring / kStaged);
   maybe(remove_folder(directory / kRestoring).has_value());
   std::string& text = written.error().text;
   text += "; the earlier contents of " + directory.string() + " are unchanged";
@@ -173,15 +222,8 @@ StoreResult<void> write_backup(const std::string& file,
   return written;
 }
 
-// Fails unless the disk has room for the restored backup, and also for the free space that a member
-// needs to work.  Both the old member, which may still run, and the restored one need that space.
-StoreResult<void> check_room(const std::string& file, const Config& config) {
-  constexpr std::uint64_t kBytesPerPosition = 80;
-  const auto survey = survey_backup(file);
-  if (!survey) return tl::unexpected(StoreError{StoreError::Kind::kCorrupt, survey.error()});
+StoreResult<void> check_room(std::uint64_t needed, const Config& config) {
   std::error_code error;
-  const std::uint64_t needed = fs::file_size(file, error) + survey->entries * kBytesPerPosition +
-                               config.disk_reserve_bytes + Ballast::kBytesMax;
   const fs::space_info room = fs::space(config.self->data_directory, error);
   // A ramfs reports no capacity.
   if (error || room.capacity == 0 || room.available >= needed) return {};
@@ -195,46 +237,86 @@ StoreResult<void> stage_locked(const std::string& file,
                                const Config& config,
                                const BackupProgress& at) {
   const fs::path directory = config.self->data_directory;
-  if (belongs_to(config, directory) || belongs_to(config, directory / kRestored) ||
-      is_staged(config))
-    return {};
-  return remove_folder(directory / kRestoring)
-      .and_then([&] { return check_room(file, config); })
-      .and_then([&] { return write_backup(file, config, at); })
-      .and_then([&] { return make_folder(directory / kRestoring / kStaged); });
+  if (has_restored_data(config.cluster, directory)) return {};
+  const auto survey = survey_backup(file);
+  if (!survey) return tl::unexpected(StoreError{StoreError::Kind::kCorrupt, survey.error()});
+  std::error_code ignored;
+  const auto needed = room_to_restore(fs::file_size(file, ignored), survey->entries, config);
+  return remove_staged(directory)
+      .and_then([&] { return check_room(needed, config); })
+      .and_then([&] { return write_backup(file, config, at); });
+}
+
+// The room is checked for each block, so that a member which runs meanwhile is never short of it.
+StoreResult<void> save_stream(int input, const fs::path& file, const Config& config) {
+  const Descriptor out = open_descriptor(file, O_WRONLY | O_CREAT | O_TRUNC);
+  if (!out.is_open()) return outcome_of(errno, file, "created");
+  std::string block(1 << 20, '\0');
+  while (true) {
+    const ssize_t got = TEMP_FAILURE_RETRY(::read(input, block.data(), block.size()));
+    if (got <= 0) return outcome_of(got == 0 ? 0 : errno, "the backup", "read");
+    const std::string_view bytes(block.data(), static_cast<std::size_t>(got));
+    const auto written = check_room(room_to_restore(bytes.size(), 0, config), config).and_then([&] {
+      return outcome_of(write_all(out.get(), bytes), file, "written");
+    });
+    if (!written) return written;
+  }
+}
+
+StoreResult<Replacement> swap_locked(std::uint64_t heir, const fs::path& directory) {
+  if (belongs_to(heir, directory))
+    return remove_folder(directory / kRestored).map([] { return Replacement{.was_done = true}; });
+  if (belongs_to(heir, directory / kRestored))
+    return move_up(directory).map([] { return Replacement(); });
+  const auto old = set_aside(directory, heir);
+  if (!old) return tl::unexpected(old.error());
+  const auto replaced = [&] { return Replacement{.old_folder = *old}; };
+  if (!is_staged(heir, directory)) return remove_staged(directory).map(replaced);
+  return outcome_of(machine_files().rename(directory / kRestoring, directory / kRestored),
+                    directory / kRestoring,
+                    "renamed")
+      .and_then([&] { return sync_folder(directory); })
+      .and_then([&] { return move_up(directory); })
+      .map(replaced);
 }
 
 StoreResult<Replacement> replace_locked(const std::string& file,
                                         const Config& config,
                                         const BackupProgress& at) {
   const fs::path directory = config.self->data_directory;
-  if (belongs_to(config, directory))
-    return remove_folder(directory / kRestored).map([] { return Replacement{.was_done = true}; });
-  if (belongs_to(config, directory / kRestored))
-    return move_up(directory).map([] { return Replacement(); });
   const bool is_member = config.listed_ids().founders().contains(config.self->id);
-  if (!is_staged(config)) {
-    if (is_member && file.empty())
+  if (is_member && !has_restored_data(config.cluster, directory)) {
+    if (file.empty())
       return tl::unexpected(
           StoreError{StoreError::Kind::kForeign,
                      directory.string() + ": the backup is not there yet; name it with --input"});
-    const auto written = remove_folder(directory / kRestoring).and_then([&] {
-      return is_member ? write_backup(file, config, at) : StoreResult<void>();
-    });
+    const auto written =
+        remove_staged(directory).and_then([&] { return write_backup(file, config, at); });
     if (!written) return tl::unexpected(written.error());
   }
-  const auto old = set_aside(directory);
-  if (!old) return tl::unexpected(old.error());
-  if (!is_member) return Replacement{.old_folder = *old};
-  return outcome_of(machine_files().rename(directory / kRestoring, directory / kRestored),
-                    directory / kRestoring,
-                    "renamed")
-      .and_then([&] { return sync_folder(directory); })
-      .and_then([&] { return move_up(directory); })
-      .map([&] { return Replacement{.old_folder = *old}; });
+  return swap_locked(config.cluster, directory);
 }
 
 }  // namespace
+
+// Beside the restored backup there must be the free space that a member needs to work.  Both the
+// old member, which may still run, and the restored one need that space.
+std::uint64_t room_to_restore(std::uint64_t bytes, std::uint64_t entries, const Config& config) {
+  constexpr std::uint64_t kBytesPerPosition = 80;
+  return bytes + entries * kBytesPerPosition + config.disk_reserve_bytes + Ballast::kBytesMax;
+}
+
+StoreResult<void> stage_stream(int input, const Config& config) {
+  const fs::path directory = config.self->data_directory;
+  const fs::path file = directory / kIncoming;
+  if (has_restored_data(config.cluster, directory)) return remove_durably(file);
+  const auto staged = make_data_directory(config)
+                          .and_then([&] { return remove_staged(directory); })
+                          .and_then([&] { return save_stream(input, file, config); })
+                          .and_then([&] { return stage_directory(file, config, nullptr); });
+  const auto removed = remove_durably(file);
+  return staged ? removed : staged;
+}
 
 // The old member may still be running and holding the file `lock`.  So concurrent calls of this
 // function exclude each other by locking the directory itself.
@@ -255,22 +337,114 @@ StoreResult<Replacement> replace_directory(const std::string& file,
                                            const BackupProgress& at) {
   const fs::path directory = config.self->data_directory;
   if (const auto made = make_data_directory(config); !made) return tl::unexpected(made.error());
-  const fs::path lock = directory / "lock";
-  const Descriptor held = open_descriptor(lock, O_RDWR | O_CREAT);
-  if (!held.is_open()) return tl::unexpected(outcome_of(errno, lock, "opened").error());
   const Instant end = monotonic_now() + patience;
-  while (::flock(held.get(), LOCK_EX | LOCK_NB) != 0) {
-    const bool is_done = belongs_to(config, directory);
-    if (is_done || monotonic_now() > end) {
-      if (is_done) return Replacement{.was_done = true};
-      return tl::unexpected(StoreError{StoreError::Kind::kLocked,
-                                       directory.string() +
-                                           ": in use by another process; stop it (fuser " +
-                                           lock.string() + " names it) first"});
-    }
+  while (true) {
+    const auto held = lock_at_once(directory);
+    if (held) return replace_locked(file, config, at);
+    if (belongs_to(config.cluster, directory)) return Replacement{.was_done = true};
+    if (held.error().kind != StoreError::Kind::kLocked || monotonic_now() > end)
+      return tl::unexpected(held.error());
     sleep_until(monotonic_now() + Duration::milliseconds(50));
   }
-  return replace_locked(file, config, at);
+}
+
+std::string DirectorySwap::new_folder() const {
+  const fs::path directory = directory_;
+  if (!has_restored_data(heir_, directory)) return "";
+  if (belongs_to(heir_, directory)) return directory_;
+  if (is_staged(heir_, directory)) return (directory / kRestoring).string();
+  return is_there(directory / kRestored / "log") ? (directory / kRestored).string() : directory_;
+}
+
+std::string DirectorySwap::old_folder() const {
+  const std::string id = std::to_string(heir_);
+  std::error_code error;
+  for (fs::directory_iterator at(directory_, error), end; !error && at != end;
+       at.increment(error)) {
+    const fs::path& old = at->path();
+    if (is_there(old / (kHeirMark + id)) || is_there(old / (kCommitMark + id))) return old.string();
+  }
+  return "";
+}
+
+bool DirectorySwap::is_committed() const {
+  const std::string old = old_folder();
+  return !old.empty() && has_mark(old, kCommitMark);
+}
+
+StoreResult<void> DirectorySwap::close() const {
+  const fs::path file = fs::path(directory_) / kSwapping;
+  if (!open_descriptor(file, O_RDONLY | O_CREAT).is_open())
+    return outcome_of(errno, file, "created");
+  return sync_folder(directory_);
+}
+
+StoreResult<void> DirectorySwap::open() const {
+  return remove_durably(fs::path(directory_) / kSwapping);
+}
+
+bool DirectorySwap::is_closed() const {
+  return is_there(fs::path(directory_) / kSwapping);
+}
+
+StoreResult<void> DirectorySwap::swap() const {
+  const auto held = lock_at_once(directory_);
+  if (!held) return tl::unexpected(held.error());
+  const auto swapped = swap_locked(heir_, directory_);
+  if (!swapped) return tl::unexpected(swapped.error());
+  return remove_durably(fs::path(directory_) / kIncoming);
+}
+
+// Files are deleted only on evidence that they are the heir's, and that evidence is deleted last:
+// the file `identity`, or the folder kRestored, which appears once the earlier data is set aside.
+StoreResult<void> DirectorySwap::discard() const {
+  const fs::path directory = directory_;
+  auto done = remove_durably(directory / kIncoming);
+  if (done && !belongs_to_other(heir_, directory / kRestoring)) done = remove_staged(directory);
+  const bool is_moving_up = is_there(directory / kRestored) &&
+                            !belongs_to_other(heir_, directory / kRestored) &&
+                            !belongs_to_other(heir_, directory);
+  if (!done || (!is_moving_up && !belongs_to(heir_, directory))) return done;
+  const auto held = lock_at_once(directory);
+  if (!held) return tl::unexpected(held.error());
+  const auto names = contents_of(directory);
+  if (!names) return tl::unexpected(names.error());
+  for (const std::string& name : *names)
+    if (done && name != kRestored) done = remove_durably(directory / name);
+  return done.and_then([&] { return remove_durably(directory / kRestored); });
+}
+
+// The file `identity` returns first, so that discard() cannot take the other files for the heir's.
+StoreResult<void> DirectorySwap::put_back() const {
+  const fs::path directory = directory_;
+  const fs::path old = old_folder();
+  if (old.empty()) return {};
+  const auto held = lock_at_once(directory);
+  if (!held) return tl::unexpected(held.error());
+  auto names = contents_of(old);
+  if (!names) return tl::unexpected(names.error());
+  std::ranges::reverse(*names);
+  for (const std::string& name : *names) {
+    // A listener of the heir may have left files, if it was killed before it wrote `identity`.
+    const auto moved =
+        remove_durably(directory / name).and_then([&] { return move_all({name}, old, directory); });
+    if (!moved) return moved;
+  }
+  return remove_durably(old);
+}
+
+StoreResult<void> DirectorySwap::commit() const {
+  const fs::path old = old_folder();
+  if (old.empty()) return {};
+  const std::string id = std::to_string(heir_);
+  if (is_there(old / (kCommitMark + id))) return sync_folder(old);
+  if (is_committed()) {
+    return tl::unexpected(StoreError{StoreError::Kind::kForeign,
+                                     old.string() + ": another restore has been committed there"});
+  }
+  return make_folder(old / (kCommitMark + id)).and_then([&] {
+    return remove_durably(old / (kHeirMark + id));
+  });
 }
 
 }  // namespace holdfast::real

@@ -69,6 +69,11 @@ std::map<std::string, std::string> values_by_key(std::string_view text) {
   return values;
 }
 
+bool is_reloaded(const std::string& key) {
+  return key == "log.level" || key == "cluster.earlier_ids" || key == "cluster.on_trial" ||
+         is_pem_key(key) || key.starts_with("roles.");
+}
+
 std::vector<std::string> changed_keys(std::string_view before, std::string_view after) {
   return differing_keys(values_by_key(before), values_by_key(after));
 }

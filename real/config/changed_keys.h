@@ -15,6 +15,10 @@ namespace holdfast::real {
 // Returns true for the four keys of [tls] that hold a PEM text or its path, such as "tls.key".
 bool is_pem_key(std::string_view key);
 
+// Returns false for a key whose change needs a restart.  The keys of [roles] return true although
+// SIGHUP does not apply them, because a restart would not apply them either.
+bool is_reloaded(const std::string& key);
+
 // Returns a configuration that means the same, except that it holds no PEM text of [tls].
 std::string without_pem_texts(const std::string& text);
 

@@ -99,13 +99,6 @@ bool is_of_roles(const std::string& key) {
   return key.starts_with("roles.");
 }
 
-// Returns false for a key whose change needs a restart.  The keys of [roles] return true although
-// SIGHUP does not apply them, because a restart would not apply them either.
-bool is_reloaded(const std::string& key) {
-  return key == "log.level" || key == "cluster.earlier_ids" || key == "cluster.on_trial" ||
-         is_pem_key(key) || is_of_roles(key);
-}
-
 Callers callers_of(const Config& config) {
   if (!config.tls || config.tls->mode == TlsMode::kAllow) return Callers::kAnonymous;
   return config.tls->mode == TlsMode::kPrefer ? Callers::kMixed : Callers::kIdentified;
@@ -214,10 +207,9 @@ class Daemon final : public MemberPorts {
       return !signal_;
     }
     if (!first_start_.needs_restart() || signal_) return false;
-    journal_.say(
-        Level::kInfo,
-        "first_start_allowed",
-        {{"next", "the log begins once `holdfast init --running` has run at every member"}});
+    journal_.say(Level::kInfo,
+                 "first_start_allowed",
+                 {{"next", "the log begins once every member is allowed to begin it"}});
     config.node.auto_initialise = AutoInitialise::kOn;
     return true;
   }

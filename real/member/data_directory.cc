@@ -69,7 +69,7 @@ bool is_ours(const std::string& name) {
          name == "log.new" || name == "log.damaged" || name == "flight" ||
          name == "flight.crashed" || name == "flight.killed" || name == "ballast" ||
          name == "listed" || name == kServiceMark || name == kLastBackup || name == "lost+found" ||
-         name.starts_with("old.");
+         name == kMayFound || name == kSwapping || name.starts_with("old.");
 }
 
 // Tells the operator what to do after an unfinished restore or import.  The text does not suggest
@@ -96,7 +96,7 @@ StoreResult<void> make_directory(const std::string& path) {
   for (fs::directory_iterator at(path, error), end; !error && at != end; at.increment(error)) {
     const std::string name = at->path().filename().string();
     if (is_ours(name) || (is_used && name != kFilling)) continue;
-    if (name == "restoring" || name == "restored") {
+    if (name.starts_with("restoring") || name == "restored") {
       return fail(StoreError::Kind::kForeign,
                   path + ": a restore did not finish; repeat its command");
     }
@@ -475,6 +475,8 @@ StoreResult<DataDirectory> DataDirectory::take(const Config& config) {
     return fail(StoreError::Kind::kLocked,
                 path + ": in use by another process; stop it (fuser " + lock + " names it) first");
   }
+  if (std::error_code ignored; fs::exists(path + "/" + kSwapping, ignored))
+    return tl::unexpected(unfinished_swap(path));
   if (auto learned = learn_identity(path); !learned) return tl::unexpected(learned.error());
   if (auto owned = check_owner(config); !owned) return tl::unexpected(owned.error());
   close_to_others(path);
@@ -694,6 +696,21 @@ std::optional<Metadata> owner_in(const std::string& identity_file) {
     return std::nullopt;
   owner.member = {static_cast<std::uint8_t>(id)};
   return owner;
+}
+
+StoreResult<Restored> open_stopped(const std::string& path) {
+  if (std::error_code ignored; !fs::exists(path + "/log/CURRENT", ignored))
+    return fail(ENOENT, path + "/log");
+  const storage::LevelDbOptions options{.wall_ms = wall_clock_ms,
+                                        .bypass_cache = bypass_file_cache};
+  storage::RepairingStore store(
+      machine_files(), path + "/log", options, storage::DurableOptions(), storage::RepairOptions());
+  return store.open();
+}
+
+StoreError unfinished_swap(const std::string& path) {
+  return {StoreError::Kind::kForeign,
+          path + ": a restore did not finish; repeat its command, `holdfast restore FOLDER`"};
 }
 
 StoreResult<void> initialise(const Config& config) {

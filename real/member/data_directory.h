@@ -135,6 +135,20 @@ std::vector<std::string> dropped_writes(const ReplicaStore& store);
 // directory already holds this member's records or any other data.  Requires: config.self is set.
 StoreResult<void> initialise(const Config& config);
 
+// Returns what the store of the data directory `path` holds, without repairing it.  Fails if it has
+// no store, or if a member runs there.
+StoreResult<Restored> open_stopped(const std::string& path);
+
+// While the data directory has this file, its member may take part in a first start
+// (first_start.h).
+inline constexpr const char* kMayFound = "may-found";
+
+// While the data directory has this file, a restore exchanges its contents, and take() refuses it.
+inline constexpr const char* kSwapping = "swapping";
+
+// The error for a data directory that has the file kSwapping.
+StoreError unfinished_swap(const std::string& path);
+
 // The file of the data directory in which a member notes the last backup.
 inline constexpr const char* kLastBackup = "last-backup";
 

@@ -11,6 +11,10 @@
 // for one process, which has one directory.  So after such a loss, no log begins until an operator
 // has run the command again on every founder.  While any founder still has the log, a permit does
 // nothing, because the member either hears of that log or gets no answer from that founder.
+//
+// `holdfast install --found` creates a lasting permit, the file kMayFound, which outlives restarts
+// until the member votes or recovers.  The same argument holds, because it is lost with the
+// directory.
 
 #include <string>
 
@@ -41,6 +45,7 @@ class FirstStartWatch {
   void look();
 
   const std::string file_;
+  const std::string lasting_file_;
   const Node& node_;
   Loop& loop_;
   bool needs_restart_ = false;

@@ -1,0 +1,57 @@
+#pragma once
+
+// The files that `holdfast install` writes as root, and the user for whom it writes them.
+
+#include <filesystem>
+#include <string>
+
+#include <sys/types.h>
+
+#include "real/cli/setup/files.h"
+
+namespace holdfast::tools {
+
+struct Account {
+  uid_t user = 0;
+  gid_t group = 0;
+};
+
+// Returns the account that runs the member of this data directory: the owner of a directory that is
+// not empty, or else the user `holdfast`.  Without that user, and unless this process is root's, it
+// is the account of this process.
+Account account_for(const std::string& directory);
+
+// Creates the data directory if it is missing, and gives it to `account` if it is empty.
+SetupResult<void> provide_directory(const std::string& directory, Account account);
+
+// While this object exists, the process has only the rights of `account`.  Root must not work in a
+// directory in which another user can plant links, nor leave files there that the member cannot
+// open.
+class ActingAs {
+ public:
+  explicit ActingAs(Account account);
+  ~ActingAs();
+
+  ActingAs(const ActingAs&) = delete;
+  ActingAs& operator=(const ActingAs&) = delete;
+
+ private:
+  const bool has_changed_;
+  const gid_t group_before_;
+};
+
+bool path_exists(const std::filesystem::path& path);
+
+// Atomically and durably replaces the file, which gets this mode and group.  Creates its folder.
+SetupResult<void> put_file(const std::filesystem::path& path,
+                           const std::string& text,
+                           mode_t mode,
+                           gid_t group);
+
+// Durably removes the file, if it exists.
+SetupResult<void> drop_file(const std::filesystem::path& path);
+
+// Returns true if a drop-in in `folder` sets the command of its systemd unit.
+bool sets_program(const std::filesystem::path& folder);
+
+}  // namespace holdfast::tools
