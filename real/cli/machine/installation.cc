@@ -408,7 +408,7 @@ class Installation {
   StepResult swap() {
     const std::uint64_t heir = request_.ids.new_cluster;
     if ((is_machine_of(heir) || swap_.is_committed()) && !report_.is_swapping) return {};
-    if (joins_heir() && is_founder() && config_.heritage.on_trial && swap_.new_folder().empty())
+    if (joins_heir() && is_founder() && config_.heritage.is_on_trial && swap_.new_folder().empty())
       return foreign_error(directory_ + ": the backup is not staged there; repeat the restore");
     StepResult done =
         provide_directory(directory_, account_).and_then([this] { return close_and_stop(); });
@@ -424,7 +424,7 @@ class Installation {
   StepResult discard() const {
     const std::uint64_t heir = request_.ids.new_cluster;
     const bool has_new_file = installed_ && installed_->cluster == heir;
-    if (swap_.is_committed() || (has_new_file && !installed_->heritage.on_trial)) {
+    if (swap_.is_committed() || (has_new_file && !installed_->heritage.is_on_trial)) {
       return tl::unexpected(SetupError{
           directory_ + ": the restore is committed, so the earlier cluster cannot be put back",
           real::ExitCode::kRefused});
