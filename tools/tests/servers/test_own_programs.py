@@ -1,39 +1,86 @@
-"""The shipped holdfastd and holdfast under seeds (holdfast.toml).
+"""The shipped holdfastd and holdfast under seeds (holdfast.toml, install.toml, restore.toml).
 
 The certificates are new each time.  To replay a failure, use the folder that pytest has kept."""
 
 import datetime
+import json
 import pathlib
 import re
 import shutil
 import subprocess
+import tomllib
 
 import pytest
 
 COMMANDS = ("holdfast new-cluster --name demo --tls --data /data node1 node2 node3",
             "holdfast new-member demo node4")
-# The files get the names of the simulated machines last, so that no command calls these names.
-PREPARATION = """
-    holdfast new-cluster --name demo --output old --data /data 127.0.9.1 127.0.9.2 127.0.9.3 >steps
-    holdfast prepare-restore old --deadline 10ms --input backup --output new --yes >steps
-    sed 's,/data/demo-1,plain,' new/member1/demo.toml >plain.toml
-    holdfast restore --never-started --config plain.toml --input backup >steps
-    holdfast dump plain | grep APPEND >entries
-    sed -i '/^http_address/d; s/127.0.9./node/; s,/data/demo-.,/data/demo,' {old,new}/*/*.toml
-    for file in {old,new}/member*/*.toml; do printf '[tls]\\nmode = "off"\\n' >>$file; done
-"""
+INSTALL = "holdfast install --no-systemd --etc /conf --name demo"
+
+
+def run(folder, command):
+    return subprocess.run(command.split(), cwd=folder, check=True, stdout=subprocess.PIPE,
+                          text=True).stdout
+
+
+def play(simulator, name, seeds, calls):
+    day = datetime.date.today() + datetime.timedelta(days=2)
+    text = pathlib.Path(__file__).with_name(name).read_text()
+    (simulator.folder / name).write_text(f"date = {day}\n{text}")
+    told = simulator("exec", name, "--seed", 1, "--seeds", seeds, "--no-shrink").stdout
+    print(told)
+    for call in calls:
+        assert re.search(rf"call {call} +[1-9]", told), told
+
+
+def with_id(text, cluster, more=""):
+    """The first id of a file is the cluster's."""
+    return re.sub(r"(?m)^id = .*", f"id = {cluster}{more}", text, count=1)
+
+
+def new_id(folder):
+    return int(json.loads(run(folder, "holdfast check-backup --json backup"))["restored_cluster"])
+
+
+def write_steps(folder, template):
+    """Writes scripts that take one machine through a series of restores."""
+    text = template.replace("/data/demo", "/steps-data")
+    (folder / "steps").mkdir()
+    old = new_id(folder)
+    (folder / "steps/first.toml").write_text(with_id(text, old))
+    steps = ["holdfast restore --replace --never-started --config steps/first.toml --input backup\n"
+             f"{INSTALL} steps/first.toml"]
+    for turn in range(12):
+        new, file = new_id(folder), f"steps/heir{turn}.toml"
+        (folder / file).write_text(with_id(text, new, "\non_trial = true"))
+        step = f"{INSTALL} {file} --old-cluster {old} --new-cluster {new} --step"
+        steps += [f"{step} stage <backup", f"{step} swap"]
+        if turn % 2 == 0:
+            steps += [f"{step} discard", f"{step} put-back"]
+        else:
+            steps += [f"{step} commit\ntest -e /steps-data/old.*/committed.{new}"]
+            old = new
+        steps[-1] += (f"\ngrep -x 'cluster {old}' /steps-data/identity\n"
+                      "holdfastd --check --config /conf/holdfast/demo.toml")
+        steps += ["rm -rf /steps-data/old.*; sync /steps-data"]
+    for number, script in enumerate(steps):
+        (folder / f"steps/{number:02}").write_text(script + "\n")
 
 
 @pytest.mark.parametrize("seeds", [4, pytest.param(100, marks=pytest.mark.night("servers"))])
 def test_seeds_pass(simulator, tmp_path, seeds):
     for command in COMMANDS:
-        subprocess.run(command.split(), cwd=tmp_path, check=True, stdout=subprocess.DEVNULL)
-    day = datetime.date.today() + datetime.timedelta(days=2)
-    text = pathlib.Path(__file__).with_name("holdfast.toml").read_text()
-    (tmp_path / "holdfast.toml").write_text(f"date = {day}\n{text}")
-    told = simulator("exec", "holdfast.toml", "--seed", 1, "--seeds", seeds, "--no-shrink").stdout
-    for call in ("append", "backup", "read", "replace"):
-        assert re.search(rf"call {call} +[1-9]", told), told
+        run(tmp_path, command)
+    play(simulator, "holdfast.toml", seeds, ("append", "backup", "read", "replace"))
+
+
+@pytest.mark.parametrize("seeds", [2, pytest.param(40, marks=pytest.mark.night("servers"))])
+def test_install_is_killed(simulator, tmp_path, seeds):
+    run(tmp_path, COMMANDS[0])
+    (tmp_path / "changed").mkdir()
+    for member in (1, 2, 3):
+        text = (tmp_path / f"demo/member{member}/demo.toml").read_text()
+        (tmp_path / f"changed/{member}").write_text(text + '\n[store]\nreserve = "32MiB"\n')
+    play(simulator, "install.toml", seeds, ("append", "read", "install"))
 
 
 @pytest.mark.parametrize("seeds", [2, pytest.param(40, marks=pytest.mark.night("servers"))])
@@ -42,9 +89,23 @@ def test_restore_is_killed(simulator, cluster, tmp_path, seeds):
     assert cluster.call("append", stdin=entries).returncode == 0
     assert cluster.call("backup", "--output", tmp_path / "backup").returncode == 0
     cluster.kill_all()
-    subprocess.run(["bash", "-ec", PREPARATION], cwd=tmp_path, check=True)
-    shutil.copy(pathlib.Path(__file__).with_name("restore.toml"), tmp_path)
-    told = simulator("exec", "restore.toml", "--seed", 1, "--seeds", seeds, "--no-shrink").stdout
-    print(told)
-    for call in ("append", "read", "restore"):
-        assert re.search(rf"call {call} +[1-9]", told), told
+    run(tmp_path, "holdfast new-cluster --name demo --output old --no-tls --data /data "
+                  "node1 node2 node3")
+    ids = {"new": new_id(tmp_path), "other": new_id(tmp_path)}
+    for name, heir in ids.items():
+        for file in shutil.copytree(tmp_path / "old", tmp_path / name).glob("*/*.toml"):
+            more = "" if file.parent.name == "client" else "\non_trial = true"
+            file.write_text(with_id(file.read_text(), heir, more))
+    template = (tmp_path / "old/member1/demo.toml").read_text()
+    step = (f"{INSTALL} $1 --old-cluster {tomllib.loads(template)['cluster']['id']} "
+            f"--new-cluster {ids['new']} --step")
+    (tmp_path / "join").write_text(
+        f"set -e\n{step} stage <backup\n{step} swap\n{INSTALL} $1\n{step} commit\n"
+        "exec holdfastd --config /conf/holdfast/demo.toml\n")
+    write_steps(tmp_path, template)
+    plain = with_id(template, ids["new"]).replace("/data/demo", "plain")
+    (tmp_path / "plain.toml").write_text(plain)
+    run(tmp_path, "holdfast restore --replace --never-started --config plain.toml --input backup")
+    dump = run(tmp_path, "holdfast dump plain").splitlines(keepends=True)
+    (tmp_path / "entries").write_text("".join(line for line in dump if "APPEND" in line))
+    play(simulator, "restore.toml", seeds, ("append", "read", "restore", "steps"))
