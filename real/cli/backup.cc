@@ -13,6 +13,7 @@
 
 #include <fmt/chrono.h>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
 #include <unistd.h>
 
@@ -23,25 +24,16 @@
 
 #include "real/backup/backup.h"
 #include "real/backup/backup_copy.h"
-#include "real/backup/import_mesos.h"
-#include "real/backup/replacement.h"
 #include "real/cli/backup_limit.h"
 #include "real/cli/call.h"
 #include "real/cli/catchup.h"
-#include "real/cli/config.h"
-#include "real/cli/directory.h"
-#include "real/cli/new_cluster_check.h"
-#include "real/cli/restore_run.h"
-#include "real/cli/setup/restored.h"
 #include "real/client/client.h"
 #include "real/config/exit_code.h"
-#include "real/config/folder.h"
 #include "real/program/progress_line.h"
 
 namespace holdfast::tools {
 namespace {
 
-using real::BackupReader;
 using real::BackupWriter;
 using real::Client;
 using real::ExitCode;
@@ -52,28 +44,6 @@ constexpr const char* kBackupFooter =
     "With --output -, trust the stream only after exit code 0.\n"
     "Exit codes: 0 done, 2 bad usage or configuration, or the file cannot be written, 6\n"
     "refused, 7 no member answered in time.";
-
-constexpr const char* kRestoreFooter =
-    "With FOLDER, it first writes the backup at all members.  Then it stops each machine, moves\n"
-    "its data into a folder old.N, and starts it with the backup.  It uses ssh as root unless the\n"
-    "machine is on loopback, and can be repeated at any moment.\n"
-    "With --config, it only creates the data directory of a member of a NEW cluster.  Run that "
-    "for\n"
-    "each member, with the same file, and never for one that has been started: a member whose "
-    "disk\n"
-    "was lost starts with an empty directory (docs/operate/disasters.md).  Each restore needs a\n"
-    "new cluster.id, the same for all members; `holdfast check-backup` prints one.\n"
-    "Exit codes: 0 done, 2 bad usage or configuration, 3 the file is damaged or cannot be read,\n"
-    "4 the directory is not empty, or cluster.id is wrong, 5 in use, 6 the cluster is or may be "
-    "in\n"
-    "use already, 7 a machine does not answer, 10 the disk failed, 11 the disk is full.";
-
-constexpr const char* kImportFooter =
-    "Stop all replicas of Mesos first.  Import each replica into a member of its own before any\n"
-    "member is started, and never again: a second import would undo votes.\n"
-    "Exit codes: 0 done, 2 bad usage or configuration, 3 DIR is damaged, 4 DIR is not a log of\n"
-    "Mesos, or the member's directory is not empty, 5 in use, 6 the cluster is or may be in use\n"
-    "already, 10 the disk failed, 11 the disk is full.";
 
 constexpr const char* kCheckFooter =
     "Reads all of FILE, and contacts no member.\n"
@@ -94,18 +64,6 @@ struct BackupArguments : CommonArguments {
 struct CheckArguments {
   std::string file;
   bool json = false;
-};
-
-struct RestoreArguments {
-  std::string config;
-  std::string input;
-  bool never_started = false;
-  bool replaces = false;
-  bool stages = false;
-  bool drops_roles = false;
-  std::string folder;
-  std::string program = "holdfastd";
-  std::string deadline = "60s";
 };
 
 int complain_of_file(const std::string& text) {
@@ -258,21 +216,12 @@ int back_up(const BackupArguments& arguments, const CLI::App& command) {
                                           .page_time_max = page_time_max(command, *call)}));
 }
 
-// Returns a callback that shows the progress of reading a backup, until the callback is destroyed.
-real::BackupProgress progress_of(const char* work) {
-  return
-      [work, line = std::make_shared<ProgressLine>()](const real::BackupHead& head, Position at) {
-        if (!line->is_due()) return;
-        line->show(fmt::format("{}: position {} of {}", work, at.value, head.end.value));
-      };
-}
-
 int check_backup(const CheckArguments& arguments) {
   const bool is_piped = arguments.file == "-";
   if (is_piped && ::isatty(STDIN_FILENO) == 1)
     return complain_of_file("-: a backup is not text; send it through a pipe, or name its file");
-  const auto survey =
-      real::survey_backup(is_piped ? "/dev/stdin" : arguments.file, progress_of("check-backup"));
+  const auto survey = real::survey_backup(is_piped ? "/dev/stdin" : arguments.file,
+                                          backup_progress("check-backup"));
   if (!survey) return complain(survey.error(), ExitCode::kDamaged);
   const real::BackupHead& head = survey->head;
   const std::string taken =
@@ -292,7 +241,7 @@ int check_backup(const CheckArguments& arguments) {
     return 0;
   }
   std::puts(fmt::format("{}: intact, {} entries of positions {} to {} of cluster {} (id {}, log "
-                        "{}), taken {}; retention: {}; without prepare-restore, a cluster restored "
+                        "{}), taken {}; retention: {}; for `restore --config`, a cluster restored "
                         "from it now has the id {}",
                         arguments.file,
                         survey->entries,
@@ -308,176 +257,29 @@ int check_backup(const CheckArguments& arguments) {
   return 0;
 }
 
-// Prints an error, and returns false, if the restore would drop roles without being told to.
-bool can_keep_roles(const RestoreArguments& arguments, const real::Config& config) {
-  const auto reader = BackupReader::open(arguments.input);
-  if (!reader || (*reader)->head().access.roles.empty() || config.tls) return true;
-  if (arguments.drops_roles && !(*reader)->head().has_checked_roles) return true;
-  complain(fmt::format("{} has roles, which need TLS; add [tls] to {}, or add --yes to drop the "
-                       "roles and let everybody in",
-                       arguments.input,
-                       config.file),
-           ExitCode::kRefused);
-  return false;
-}
-
-void report_roles(const real::BackupHead& head, const real::Config& config) {
-  if (config.tls && !head.has_checked_roles && !head.access.roles.empty())
-    fmt::print("{}", roles_to_confirm(head.access, "a member's file"));
-}
-
-int replace_directory(const RestoreArguments& arguments, Duration patience) {
-  const auto file = real::member_configuration_at(arguments.config);
-  if (!file) return complain_of_file(file.error());
-  // The data directory still belongs to the old cluster, so the configuration is loaded as it is,
-  // without the member id and the founders that with_given_id() would take from the directory.
-  const auto config = real::load_config(*file);
-  if (!config) return complain_of_file(config.error().front().to_text());
-  if (!config->self)
-    return complain_of_file(*file + ": has no [member] table; use the machine's own file");
-  const bool is_member = config->listed_ids().founders().contains(config->self->id);
-  if (is_member && !arguments.never_started)
-    return complain_of_file(
-        "--replace: add --never-started, if this member has never run in the restored cluster");
-  if (is_member && !is_file_or_complain(arguments.input)) return static_cast<int>(ExitCode::kUsage);
-  if (is_member && !can_keep_roles(arguments, *config)) return static_cast<int>(ExitCode::kRefused);
-  if (arguments.stages) {
-    if (!is_member) return 0;
-    const auto staged = real::stage_directory(arguments.input, *config, progress_of("restoring"));
-    return staged ? 0 : complain(staged.error().text, real::exit_code_of(staged.error().kind));
-  }
-  const std::string& directory = config->self->data_directory;
-  const auto done =
-      real::replace_directory(arguments.input, *config, patience, progress_of("restoring"));
-  if (!done) return complain(done.error().text, real::exit_code_of(done.error().kind));
-  give_to_owner_of_parent(directory);
-  if (!done->old_folder.empty())
-    fmt::print("the earlier data is in {}\n", real::terminal_text(done->old_folder));
-  if (done->was_done)
-    fmt::print("{} belongs to the restored cluster already\n", real::terminal_text(directory));
-  if (done->was_done || !is_member || arguments.input.empty()) return 0;
-  const auto reader = BackupReader::open(arguments.input);
-  if (!reader) return complain(reader.error(), ExitCode::kDamaged);
-  const real::BackupHead& head = (*reader)->head();
-  fmt::print("member {} holds positions {} to {}, in {}\n",
-             config->self->id.value,
-             head.begin.value,
-             head.end.value,
-             real::terminal_text(directory));
-  report_roles(head, *config);
-  report_retention(head);
-  return 0;
-}
-
-int restore_member(const RestoreArguments& arguments) {
-  const auto config = load_member_or_complain(arguments.config);
-  if (!config) return static_cast<int>(ExitCode::kUsage);
-  if (!is_file_or_complain(arguments.input)) return static_cast<int>(ExitCode::kUsage);
-  const auto reader = BackupReader::open(arguments.input);
-  if (!reader) return complain(reader.error(), ExitCode::kDamaged);
-  if (!can_keep_roles(arguments, *config)) return static_cast<int>(ExitCode::kRefused);
-  // The configuration's cluster id is checked against the backup first.  With a wrong id, asking
-  // the other members below whether the cluster is in use would prove nothing.
-  const auto fits = real::check_restored_cluster(arguments.input, *config, progress_of("checking"));
-  if (!fits) return complain(fits.error().text, real::exit_code_of(fits.error().kind));
-  if (const auto refused = refuse_if_cluster_in_use(*config, arguments.never_started))
-    return *refused;
-  const auto made = real::restore(arguments.input, *config, progress_of("restoring"));
-  if (!made) return complain(made.error().text, real::exit_code_of(made.error().kind));
-  give_to_owner_of_parent(config->self->data_directory);
-  const real::BackupHead& head = (*reader)->head();
-  std::printf("member %d of cluster %s holds positions %" PRIu64 " to %" PRIu64
-              " of cluster %s, in %s\n",
-              int{config->self->id.value},
-              config->cluster_name.c_str(),
-              head.begin.value,
-              head.end.value,
-              real::terminal_text(head.cluster_name).c_str(),
-              config->self->data_directory.c_str());
-  report_roles(head, *config);
-  report_retention(head);
-  std::puts(real::resume_text(head, config->cluster).c_str());
-  return 0;
-}
-
-int restore(const RestoreArguments& arguments) {
-  const auto patience = patience_or_complain({.deadline = arguments.deadline});
-  if (!patience) return static_cast<int>(ExitCode::kUsage);
-  if (!arguments.folder.empty())
-    return restore_machines(
-        {arguments.folder, arguments.input, arguments.program, arguments.replaces, *patience});
-  if (arguments.config.empty())
-    return complain_of_file(
-        "restore: name the folder that `holdfast prepare-restore` wrote, or give --config");
-  if (arguments.replaces) return replace_directory(arguments, *patience);
-  return arguments.input.empty() ? complain_of_file("--input is required")
-                                 : restore_member(arguments);
-}
-
-int import(const RestoreArguments& arguments) {
-  const auto config = load_member_or_complain(arguments.config);
-  if (!config) return static_cast<int>(ExitCode::kUsage);
-  if (const auto refused = refuse_if_cluster_in_use(*config, arguments.never_started))
-    return *refused;
-  const auto made = real::import_mesos(arguments.input, *config);
-  if (!made) return complain(made.error().text, real::exit_code_of(made.error().kind));
-  give_to_owner_of_parent(config->self->data_directory);
-  std::printf("member %d of cluster %s has the log of %s, in %s\n",
-              int{config->self->id.value},
-              config->cluster_name.c_str(),
-              arguments.input.c_str(),
-              config->self->data_directory.c_str());
-  return 0;
-}
-
-void add_never_started(CLI::App& command, RestoreArguments& arguments) {
-  command.add_flag("--never-started",
-                   arguments.never_started,
-                   "Confirm that this member never ran in this cluster; needed where other members "
-                   "do not answer");
-}
-
-void add_restore_command(CLI::App& app, const std::function<void(int)>& done) {
-  const auto restored = std::make_shared<RestoreArguments>();
-  CLI::App* const command =
-      app.add_subcommand("restore", "Make the machines of a new cluster from a backup");
-  CLI::Option* const folder =
-      command->add_option("FOLDER",
-                          restored->folder,
-                          "The folder that prepare-restore wrote, or that of one machine in it");
-  command
-      ->add_option(
-          "--config", restored->config, "Instead of FOLDER: the new member's configuration")
-      ->excludes(folder);
-  command->add_option(
-      "--input", restored->input, "A file that backup wrote; with FOLDER only if it has moved");
-  add_never_started(*command, *restored);
-  command->add_flag("--replace",
-                    restored->replaces,
-                    "Move the data of any other cluster into a folder old.N.  With --config, the "
-                    "command can then be repeated, and asks no other member");
-  command
-      ->add_flag("--stage",
-                 restored->stages,
-                 "With --config and --replace: only write the backup, beside the data of the "
-                 "running member.  A later --replace then needs no --input")
-      ->needs("--config", "--replace", "--input");
-  command
-      ->add_flag(
-          "--yes", restored->drops_roles, "With --config without [tls]: drop the backup's roles")
-      ->needs("--config");
-  command->add_option("--program", restored->program, "What runs a machine on loopback")
-      ->capture_default_str()
-      ->needs(folder);
-  command
-      ->add_option(
-          "--deadline", restored->deadline, "How long to wait for a machine to stop or to answer")
-      ->capture_default_str();
-  command->footer(kRestoreFooter);
-  command->callback([=] { done(restore(*restored)); });
-}
-
 }  // namespace
+
+real::BackupProgress backup_progress(const char* work) {
+  return
+      [work, line = std::make_shared<ProgressLine>()](const real::BackupHead& head, Position at) {
+        if (!line->is_due()) return;
+        line->show(fmt::format("{}: position {} of {}", work, at.value, head.end.value));
+      };
+}
+
+std::string roles_to_confirm(const Access& access, const std::string& config) {
+  std::string text = fmt::format(
+      "The backup's roles may be out of date, so they are not in force.\n"
+      "After the restore, repeat any later revocations that `holdfast revoke` does not list.\n"
+      "Then let the clients in with `holdfast roles set ROLE CLIENT...`, using {}.\n",
+      config);
+  for (const auto& [role, names] : access.roles) {
+    text += real::terminal_text(
+                fmt::format("The backup gives {} to: {}", role, fmt::join(names, ", "))) +
+            "\n";
+  }
+  return text;
+}
 
 void report_retention(const real::BackupHead& head) {
   if (!head.retention) {
@@ -563,17 +365,6 @@ void add_backup_commands(CLI::App& app, const std::function<void(int)>& done) {
   command->add_flag("--json", checked->json, "Print one JSON object");
   command->footer(kCheckFooter);
   command->callback([=] { done(check_backup(*checked)); });
-
-  add_restore_command(app, done);
-
-  const auto imported = std::make_shared<RestoreArguments>();
-  command = app.add_subcommand("import-mesos", "Make a member from the log of a Mesos replica");
-  command->add_option("DIR", imported->input, "The replica's LevelDB directory; it is not changed")
-      ->required();
-  command->add_option("--config", imported->config, "The new member's configuration")->required();
-  add_never_started(*command, *imported);
-  command->footer(kImportFooter);
-  command->callback([=] { done(import(*imported)); });
 }
 
 }  // namespace holdfast::tools

@@ -1,7 +1,7 @@
 #pragma once
 
-// The commands of `holdfast` that back up a log, check a backup, and create a new cluster from a
-// backup or from the replicated log of Apache Mesos.
+// The commands of `holdfast` that back up a log and check a backup, and what they share with those
+// that restore one.
 
 #include <cstdio>
 #include <functional>
@@ -21,6 +21,13 @@ void add_backup_commands(CLI::App& app, const std::function<void(int exit_code)>
 
 // Prints an error and returns false if the --input of a restore is a pipe.
 bool is_file_or_complain(const std::string& input);
+
+// Returns a callback that shows the progress of reading a backup, until the callback is destroyed.
+real::BackupProgress backup_progress(const char* work);
+
+// Returns the lines that show the roles of a backup, which are not in force, and say how to confirm
+// them with the configuration that `config` describes.
+std::string roles_to_confirm(const Access& access, const std::string& config);
 
 // Prints the limits and holds with which a restore of this backup begins.
 void report_retention(const real::BackupHead& head);

@@ -1,21 +1,20 @@
 """A restored log goes on above all old positions, and tells the readers of lost entries."""
 
-import json
 import re
 
 import pytest
 
 from files_test import WAIT
-from test_repeated_steps import Operator
+from restore_testing import restore_site
 
 REFUSED = 6
 
 
 @pytest.fixture
 def local(shell):
-    site = Operator(shell, "127.0.0.1")
-    site.running()
-    return site
+    with restore_site(shell) as site:
+        site.running()
+        yield site
 
 
 def last(site):
@@ -24,15 +23,13 @@ def last(site):
 
 def back_up(site, file):
     """Returns the end of the backup, and what it holds."""
-    return json.loads(site.must(f"holdfast backup --json --output {file} {WAIT}"))["end"], site.log
+    return site.back_up(file), site.log
 
 
-def restore(site, folder, file, output, flags=""):
+def restore(site, file, flags=""):
     """Returns the end of the backup and the position at which the log goes on, as printed."""
-    site.stop("t-1", "t-2", "t-3")
-    site.must(f"holdfast prepare-restore {folder} --input {file} --output {output} "
-              f"--deadline 0.1s {flags}")
-    said = site.must(f"holdfast restore {output} && export HOLDFAST_CONFIG={output}/client")
+    site.stop(1, 2, 3)
+    said = site.must(f"holdfast restore t --input {file} --yes {flags}")
     site.await_members()
     told = re.search(r"ends at position (\d+), and the log goes on at position (\d+)", said)
     return int(told[1]), int(told[2])
@@ -52,7 +49,7 @@ def test_a_reader_of_lost_entries_is_told_and_others_go_on(local):
     for _ in range(3):
         local.append()
     saved = last(local) + 1
-    told, resume = restore(local, "t", "b", "r")
+    told, resume = restore(local, "b")
     assert told == end and saved < resume < 2**53
     local.log = kept
     local.must(f"holdfast tail --from {end + 1} >tailed 2>&1 &")
@@ -78,7 +75,7 @@ def test_a_reader_of_lost_entries_is_told_and_others_go_on(local):
 def test_positions_rise_through_every_kind_of_restore(local):
     first_end, first_log = back_up(local, "b1")
     local.append()
-    _, first = restore(local, "t", "b1", "r1")
+    _, first = restore(local, "b1")
     local.log = first_log
     local.append()
     middle, middle_log = last(local), local.log
@@ -87,12 +84,12 @@ def test_positions_rise_through_every_kind_of_restore(local):
 
     # A rescue of the restored log, cut before its last entry.
     local.has_all()
-    local.stop("t-1", "t-2", "t-3")
+    local.stop(1, 2, 3)
     local.must("holdfast dump t-1", f"...{first_log.split()[0]} ...")
     local.must("holdfast rescue read t-1 --output left && holdfast rescue merge left --output b2",
                "...entries of positions 0 to ...")
-    local.must("holdfast prepare-restore r1 --input b2 --output r2 --deadline 0.1s "
-               f"--to {middle} && holdfast restore r2 && export HOLDFAST_CONFIG=r2/client")
+    local.must(f"holdfast restore t --input b2 --yes --to {middle}",
+               "...Every client needs its new file from t, because the backup is rescued...")
     local.log = middle_log
     local.has_all()
     assert last(local) > saved
@@ -101,7 +98,7 @@ def test_positions_rise_through_every_kind_of_restore(local):
 
     # The first backup for a second time.
     highest = last(local)
-    _, resume = restore(local, "r2", "b1", "r3", "--yes")
+    _, resume = restore(local, "b1", f"--instead-of {local.cluster_id()}")
     local.log = first_log
     local.has_all()
     assert last(local) >= resume > highest
@@ -112,10 +109,10 @@ def test_a_long_log_is_read_and_copied_across_the_gap(local):
     fill = f"seq 6000 | holdfast append --in-flight 16 {WAIT} >/dev/null"
     local.must(f"{fill} && holdfast read >before")
     back_up(local, "b")
-    restore(local, "t", "b", "r")
+    restore(local, "b")
     local.must(f"{fill} && holdfast read >after")
     local.must("head -n 6001 after | cmp - before && wc -l <after", "12001\n")
-    local.stop("t-2")
-    local.must("rm -r t-2 && holdfastd --config r/member2 </dev/null &>2.log &")
+    local.stop(2)
+    local.must("rm -r t-2 && holdfastd --config t/member2 </dev/null &>2.log &")
     local.until("holdfast read --member 2 | cmp - after")
     local.must(f"holdfast backup --output again {WAIT}", "12001 entries of positions 0 to ...")
