@@ -122,8 +122,6 @@ A log that several machines keep, by multi-Paxos.
 A member that lost its disk comes back by itself.")
 set(CPACK_DEBIAN_DAEMON_PACKAGE_SECTION database)
 set(CPACK_DEBIAN_DAEMON_PACKAGE_DEPENDS "passwd")
-# The printed steps for members on loopback call fuser.
-set(CPACK_DEBIAN_DAEMON_PACKAGE_RECOMMENDS "psmisc")
 set(CPACK_DEBIAN_DAEMON_PACKAGE_CONTROL_EXTRA ${from}/conffiles ${from}/postinst ${from}/prerm ${from}/postrm)
 
 # What find_package(holdfast) looks for: libraries of [sim] and [build], but those that only programs and tests

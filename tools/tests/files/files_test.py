@@ -12,6 +12,7 @@ from cluster_testing import wait_until
 from page_testing import REPEATABLE, ROOT, TIMEOUT, check, new_shell
 
 WAIT = f"--deadline {TIMEOUT - 10}s"
+CLIENT = "t/client/*.toml"
 
 
 class Site:
@@ -74,9 +75,11 @@ class Site:
         self.new(n)
         self.must(f"holdfast member replace {member} {self.address(n)} {WAIT}")
 
-    def paste(self, *machines):
+    def paste(self, *holders):
+        """Pastes the present members into the files of machines, or into that of "client"."""
         tables = self.must(f"holdfast member config {WAIT}")
-        for file in map(self.file, machines):
+        for holder in holders:
+            file = self.file(holder) if holder != "client" else next(self.folder.glob(CLIENT))
             file.write_text(file.read_text().partition("[[members]]")[0] + tables)
 
     def lose_disk(self, n):
@@ -127,11 +130,9 @@ class Site:
         return wait_until(condition, what, None)
 
     def follow(self, command):
-        """Types the steps that the command prints."""
+        """Types a command that changes the folder, and applies the change."""
         said = self.must(command)
-        print(f"$ {command}\n{said}")
-        for step in re.findall(r"^  (\S.*(?:\n    .*)*)", said, re.M):
-            self.must(step + (f" {WAIT}" if "member add" in step else ""))
+        print(f"$ {command}\n{said}" + self.must(f"holdfast apply t --yes {WAIT}"))
         return said
 
     def advice(self, command, begin):
@@ -215,7 +216,7 @@ def all_replaced(site):
     site.up(6)
     site.works(4, 5, 6)
     site.must("sed -i '1a preference = [2, 1]' t/*/t-[15].toml")
-    site.must("holdfast member config --write t/*/*.toml")
+    site.must(f"holdfast apply t --yes --skip member7 {WAIT}")
     site.must("export HOLDFAST_CONFIG=t/client")
     site.down(5)
     site.up(1, 5)
@@ -229,22 +230,14 @@ def other_founders(site):
     site.works(1, 2, 4)
     site.must(f"holdfast backup --output b {WAIT}")
     site.must(f"cp {site.file(4)} unlisted.toml")
-    site.paste(1, 2, 4)
-    site.must("holdfast member config --write t/client")
-    site.must(f"sed 's/{site.address(1)}/127.0.0.1:1/' {site.file(1)} > outdated.toml")
-    site.must(f"sed 's/{site.address(102)}/127.0.0.1:2/' t/client/*.toml > edited.toml")
-    for file in ("outdated.toml", "edited.toml"):
-        site.fails(f"cp {file} kept; holdfast member config --write {file}", 2, "add --yes")
-        site.must(f"cmp {file} kept && holdfast member config --write {file} --yes")
-    site.must(f"grep -F {site.address(102)} edited.toml")
-    site.must("! grep -F '127.0.0.1:1\"' outdated.toml")
+    site.paste(1, 2, 4, "client")
     site.down(1, 2, 3, 4)
     new_id = site.must("rm -r t-?; cat b | holdfast check-backup -").split()[-1]
     site.must(f"sed -i '2cid = {new_id}' t/*/*.toml unlisted.toml")
     for command in ("init", "restore --input b", "import-mesos nowhere"):
         site.fails(f"holdfast {command} --config unlisted.toml", 2, "does not list this machine")
     site.fails("head -c 40 b | holdfast check-backup -", 3, "incomplete")
-    for command in ("restore --config t/member1", "prepare-restore t --output r"):
+    for command in ("restore --config t/member1", "restore t"):
         site.fails(f"cat b | holdfast {command} --input -", 2, "save it in a file")
     for n in (1, 2, 4):
         site.must(f"holdfast restore --config t/member{n} --input b --never-started")
@@ -268,11 +261,12 @@ def grown(site):
     at = f"--at {site.address(105)}"
     site.must(f"holdfast read {at}", "...entry1")
     site.fails(f"holdfast read {at} --config t/client-shop", 6, "not_allowed")
-    site.follow("holdfast new-client t audit:read,truncate")
+    site.must("holdfast new-client t audit:read,truncate")
+    site.catch_up()
     for place in (at, "--member 2", "--member 4"):
         site.must(f"holdfast read {place} --config t/client-audit", "...entry1")
     site.fails(f"holdfast append x --config t/client-audit {WAIT}", 6, "not_allowed")
-    site.must("stat -c %a t/*/*.key | sort -u", "600")
+    site.must("stat -c %a $(grep -rl 'PRIVATE KEY' t) | sort -u", "600")
 
 
 def renewed(site):
@@ -308,23 +302,21 @@ def restored(site):
     site.works(1, 2, 4)
     site.must(f"holdfast read --at {site.address(105)}")
     site.must(f"holdfast backup --output 'the backup' {WAIT} && holdfast append later {WAIT}")
-    command = "holdfast prepare-restore t --input 'the backup' --output"
-    site.follow(f"{command} 'new t'")
-    site.must("export HOLDFAST_CONFIG='new t/client'")
+    site.must("grep -m1 '^id' t/client/*.toml >ids")
+    old = (site.folder / "ids").read_text().split()[-1]
+    command = "holdfast restore t --input 'the backup' --yes"
+    site.must(f"{command}; grep -m1 '^id' t/client/*.toml >>ids")
     site.works(1, 2, 4)
     site.must(f"holdfast read --at {site.address(105)} | cut -f 2", "entry1\nentry2")
-    site.must(f"holdfast append --config 'new t/client-shop' {WAIT} x")
-    site.must("stat -c %a 'new t'/*/*.key | sort -u", "600")
+    site.must(f"holdfast append --config t/client-shop {WAIT} x")
+    site.must("stat -c %a $(grep -rl 'PRIVATE KEY' t) | sort -u", "600")
     site.must("test -L t-1 && ls disk/identity disk/old.*/identity")
-    # The old cluster answers no more.
-    site.fails(f"{command} again", 2, "member1 member2 member3 member4")
-    site.must(f"{command} again member1 member2 member4")
-    site.fails(f"{command} again member1", 4, "already exists")
     # Each restore of one backup is another cluster.
-    site.follow("holdfast prepare-restore 'new t' --input 'the backup' --output third")
-    site.must("grep -hm1 '^id' {t,'new t',again,third}/client/*.toml | sort -u | wc -l", "4")
-    site.must("! holdfast read --deadline 1s")
-    site.must(f"holdfast read --config third/client {WAIT} | cut -f 2", "entry1")
+    second = (site.folder / "ids").read_text().split()[-1]
+    check(second != old, "the restored cluster has a new id")
+    site.must(f"{command} --instead-of {second}; grep -m1 '^id' t/client/*.toml >>ids")
+    site.must("sort -u ids | wc -l", "3")
+    site.must(f"holdfast read {WAIT} | cut -f 2", "entry1")
 
 
 def refusals(site):
@@ -336,12 +328,11 @@ def refusals(site):
         ("new-member t 127.0.0.1:1", 2, "is not a host"),
         (f"new-member t localhost --port {site.port}", 2, "belongs to another machine"),
         ("new-listener t 127.0.0.1 --port 65500", 2, "above 65535"),
-        ("new-client t shop:read", 4, "already exists"),
         ("new-client t audit", 2, "a client without a role may do nothing"),
         ("new-client t ../audit:read", 2, "is not a name"),
         ("renew-certificates t member3", 2, "nothing was changed"),
         ("renew-certificates t member9", 2, "it has member1"),
-        ("prepare-restore t --input good.pem --output t/r", 3, "not a backup"),
+        ("restore t --input good.pem", 3, "not a backup"),
         ("init --config t/client", 2, "no configuration of a member"),
         ("status --config t", 2, "has no configuration"),
     ):
@@ -353,7 +344,7 @@ def refusals(site):
     site.must("mv safe t/authorities")
     check(site.contents("t/**/*") == before, "a failure changes no file")
     site.must(r"""sed -i 's/^read = .*/read = [ # x\n  "b",\n]/; s/$/\r/' t/member1/*.toml""")
-    site.must("holdfast new-client t audit:read", "...No member answers...")
+    site.must("holdfast new-client t audit:read", "...holdfast apply t...")
     site.must("holdfast new-member t 127.0.0.1 && holdfastd --check --config t/member4")
     site.must("grep -A 1 ^read t/member4/*.toml", '..."b"...')
 

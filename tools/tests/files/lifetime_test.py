@@ -57,7 +57,7 @@ def replace_members(site):
         all_go_on(site)
     site.name(*MEMBERS)
     site.down(1, 2)
-    site.must(f"mv t/member[123] .; holdfast member config --write t/*/*.toml {WAIT}")
+    site.must(f"mv t/member[123] .; holdfast apply t --yes {WAIT}")
     site.new(LISTENER)
 
 
@@ -135,18 +135,18 @@ def compare(site, began):
 def restore(site, log):
     site.must(f"holdfast retention hold billing --from 9 {WAIT}")
     site.must(f"holdfast backup --output t.backup {WAIT}")
-    site.follow("holdfast prepare-restore t --input t.backup --output restored")
-    site.must("export HOLDFAST_CONFIG=restored/client")
-    site.must(f"holdfast append new {WAIT}")
+    # The listener was made as a member that never joined.
+    site.must(f"mv t/member{LISTENER} t/listener1; rm t/pending.toml")
+    site.must("holdfast restore t --input t.backup --yes")
+    position = site.must(f"holdfast append new {CLIENT} 2>/dev/null").strip()
     site.must("holdfast read | head -n -1", "\n".join(log))
     kept = json.loads(site.must(f"holdfast retention show --json {WAIT}"))
     holds = {hold["name"]: hold["from"] for hold in kept["holds"]}
     check((kept["age_ms"], kept["size_bytes"], holds["billing"]) == (7 * 86_400_000, 1 << 30, 9),
           f"the settings are there: {kept}")
-    all_warn(site, "the cluster has changed")
-    for file in ("first-client", "t/client"):
-        site.fails(f"holdfast append old --config {file} --deadline 3s", 6, "cluster has changed")
-    check(all(lines(site, f"read{n}") == log for n in READERS), "old readers get no new entry")
+    for n in READERS:
+        site.until(f"grep -q new read{n}")
+        check(lines(site, f"read{n}") == [*log, f"{position}\tnew"], f"reader {n} goes on")
 
 
 def story(site):
@@ -162,7 +162,7 @@ def story(site):
     log = compare(site, began)
     restore(site, log)
     print(f"{len(log)} entries acknowledged, none lost or doubled at {len(READERS)} readers; each "
-          "reader kept up or warned; the restore kept entries and settings; old clients were told")
+          "reader kept up or warned; the restore kept entries and settings; old clients went on")
 
 
 if __name__ == "__main__":

@@ -157,7 +157,7 @@ def no_coordinator(site):
     """Only the addresses for members change, so that all members answer clients."""
     site.begin()
     site.replace(3, 4)
-    site.must(f"holdfast member config --write t/*/*.toml {WAIT}")
+    site.paste(1, 2, 4, "client")
     site.down(1, 2, 3, 4)
     for old, new in ((1, 5), (2, 6), (4, 7)):
         site.must(f"sed -i 's/{site.address(old)}/{site.address(new)}/' t/*/*.toml")
@@ -187,7 +187,7 @@ def moved_member(site):
     """Its file also lists it in [[members]], at the old addresses."""
     site.begin()
     site.replace(3, 4)
-    site.must(f"holdfast member config --write {site.file(4)} {WAIT}")
+    site.paste(4)
     site.down(4)
     text = site.file(4).read_text()
     for old in (4, 104):

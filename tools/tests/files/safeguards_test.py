@@ -26,7 +26,7 @@ def roles(site):
     site.fails(f"holdfast roles off {audit}", 6, "lacks the role administer")
     site.must(f"holdfast append x {listener} {shop}")
 
-    site.follow("holdfast new-client t till:append,read")
+    site.must("holdfast new-client t till:append,read")
     site.until(f"holdfast append x --config t/client-till {WAIT}")
     site.must("holdfast roles show", "read audit, billing, till\nappend shop, till...")
 
@@ -42,14 +42,13 @@ def roles(site):
 
     before = site.must("holdfast roles show --json")
     site.must(f"holdfast backup --output b {billing} >/dev/null; head -n 1 b", "holdfast backup 2")
-    site.follow("holdfast prepare-restore t --input b --output u")
-    site.must("export HOLDFAST_CONFIG=u/client")
+    site.must("holdfast restore t --input b --yes")
     check(site.must(f"holdfast roles show --json {WAIT}") == before, "a restore keeps the roles")
     hold, = json.loads(site.must("holdfast retention show --json"))["holds"]
     check(hold["owner"] == "billing" != hold["changed"]["by"], f"and the owner: {hold}")
     site.fails(f"holdfast roles off {WAIT}", 6, "with TLS, a log needs roles")
     site.must(f"holdfast roles set append '*' {WAIT}")
-    site.must(f"holdfast append z --config u/client-shop {WAIT}")
+    site.must(f"holdfast append z --config t/client-shop {WAIT}")
 
 
 def roles_without_tls(site):
@@ -161,8 +160,8 @@ def backups(site):
     site.must(f"seq 30000 | holdfast append --lines - --in-flight 256 {WAIT} >out")
     site.must(f"holdfast read --json {WAIT} >old")
     site.must(f"holdfast backup --output b {WAIT}", "30000 entries...")
-    site.follow("holdfast prepare-restore t --input b --output u")
-    site.must(f"holdfast read --config u/client --json {WAIT} | cmp - old")
+    site.must("holdfast restore t --input b --yes")
+    site.must(f"holdfast read --json {WAIT} | cmp - old")
 
 
 if __name__ == "__main__":

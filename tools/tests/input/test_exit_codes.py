@@ -19,7 +19,6 @@ CASES = [
     (f"hand-over --to 9 {CLIENT}", USAGE),
     (f"member add {CLIENT}", USAGE),
     (f"member remove 9 {CLIENT}", REFUSED),
-    (f"member config --write none.toml {CLIENT}", USAGE),
     (f"retention set {CLIENT}", USAGE),
     (f"retention set --age never {CLIENT}", USAGE),
     (f"retention hold billing {CLIENT}", USAGE),
@@ -34,7 +33,8 @@ CASES = [
     ("rescue merge client.toml --output other", DAMAGED),
     ("rescue read none --output other", FOREIGN),
     ("dump none", FOREIGN),
-    ("doctor none", USAGE),
+    ("apply none", USAGE),
+    ("install none --dry-run", USAGE),
     ("restore none", USAGE),
     ("new-member none 127.0.0.1", USAGE),
 ]

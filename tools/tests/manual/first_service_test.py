@@ -23,7 +23,7 @@ def main():
             if language == "console":
                 for command, shown in commands_of(block):
                     print(f"$ {command}", flush=True)
-                    shell.must(command, shown)
+                    shell.type(command, shown)
                 continue
             name = re.fullmatch(r"Save this as `(.+)`:", before)[1]
             check(block == (EXAMPLE / name).read_text(), f"{name} is that of the example")

@@ -1,10 +1,12 @@
 """Types the commands of a page of the manual into one bash, and compares what they print."""
 
 import contextlib
+import fcntl
 import os
 import pathlib
 import re
 import signal
+import struct
 import subprocess
 import sys
 import tempfile
@@ -23,6 +25,9 @@ KILLED_JOB = re.compile(r"^bash: .*\d+ Killed .*\n", re.M)
 # The ports that pages use: those of up to four machines, for members, clients, HTTP and gRPC.
 PORTS = [7001 + 100 * kind + machine for kind in range(4) for machine in range(4)]
 PORT = re.compile(rf"\b(?:{'|'.join(map(str, PORTS))})\b")
+# A page writes PID3 for the process of member 3, which the reader takes from apply's output.
+PID = re.compile(r"\bPID(\d)\b")
+FLOCK = struct.Struct("hhqqi4x")
 
 
 def check(condition, what):
@@ -69,11 +74,29 @@ def shows(shown, printed):
     return rest.endswith(others[-1])
 
 
+def holder_of(lock: pathlib.Path) -> int:
+    """The process that has the store with this lock file open, or 0."""
+    with contextlib.suppress(FileNotFoundError), open(lock) as file:
+        kind, *_, pid = FLOCK.unpack(
+            fcntl.fcntl(file, fcntl.F_GETLK, FLOCK.pack(fcntl.F_WRLCK, 0, 0, 0, 0)))
+        return 0 if kind == fcntl.F_UNLCK else int(pid)
+    return 0
+
+
+def end_members(folder: pathlib.Path) -> None:
+    """Kills the members whose data is in this folder.  Those of apply are no jobs of a shell."""
+    for below, _, files in os.walk(folder):
+        if "LOCK" in files and (pid := holder_of(pathlib.Path(below, "LOCK"))):
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(pid, signal.SIGKILL)
+
+
 class Shell:
     """A bash in a folder that looks like the root of a built repository."""
 
     def __init__(self, programs, folder):
         self.folder = folder
+        self.pids = {}
         self.shift = ports.free_block([port - PORTS[0] for port in PORTS]) - PORTS[0]
         (folder / "build/release").mkdir(parents=True)
         (folder / "build/release/bin").symlink_to(pathlib.Path(programs).resolve())
@@ -113,6 +136,14 @@ class Shell:
                           f"--- it printed\n{printed}")
             time.sleep(0.1)
 
+    def type(self, command, shown):
+        """Like must(), for a page that tells its reader to fill in process ids."""
+        command = PID.sub(lambda name: self.pids[name[1]], command)
+        printed = self.must(command, PID.sub("...", shown))
+        if named := re.search(r"kill( PID\d)+", shown):
+            found = re.search(r"kill ([\d ]+)", printed)[1].split()
+            self.pids = dict(zip(PID.findall(named[0]), found, strict=True))
+
     def save(self, name, text):
         here = pathlib.Path(self.must("pwd").strip())
         (here / name).write_text(self.on_free_ports(text))
@@ -133,6 +164,7 @@ def new_shell(programs):
             with contextlib.suppress(ProcessLookupError):
                 os.killpg(shell.bash.pid, signal.SIGKILL)
             shell.bash.wait()
+            end_members(shell.folder)
 
 
 @contextlib.contextmanager

@@ -24,7 +24,7 @@ def type_block(shell, block, positions):
         else:
             if re.match(r"cat |holdfast read", command):
                 shown = re.sub(r"^\d+", lambda on_page: positions[on_page[0]], shown, flags=re.M)
-            shell.must(command, shown)
+            shell.type(command, shown)
         print(f"$ {command}")
 
 

@@ -59,9 +59,10 @@ def use(root, image):
     """As the file's head says: read-only, with two volumes, and the member as process 1."""
     user, volume = image["USER"], root / image["VOLUME"].lstrip("/")
     files = root.parent / "files"
-    run(*inside(root, "holdfast", "new-cluster", "--tls", "--output", "/tmp/files", "127.0.0.1"))
+    run(*inside(root, "holdfast", "new-cluster", "--client", "shop:read", "--output", "/tmp/files",
+                "127.0.0.1"))
     shutil.move(root / "tmp/files", files)
-    run("chown", user, files / "member1/holdfast.key")
+    run("chown", user, files / "member1/holdfast.toml")
     ports = set(re.findall(r':(\d+)"', (files / "member1/holdfast.toml").read_text()))
     check(ports == set(image["EXPOSE"].split()), f"the ports {ports} are exposed")
     (listen,) = re.findall(r"^#   (\[listen\].*?)^#$", FILE.read_text(), re.S | re.M)

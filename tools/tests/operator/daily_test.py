@@ -6,6 +6,7 @@ import os
 import pathlib
 import re
 import select
+import shlex
 import subprocess
 import sys
 import tempfile
@@ -27,6 +28,7 @@ from cluster_testing import (
     running,
     wait_until,
 )
+from page_testing import end_members
 from ports import free_block
 
 PROBLEM = 13
@@ -238,22 +240,17 @@ def chosen_ports(folder):
 
 
 def local_steps(folder):
-    """The commands that are printed for loopback addresses start the cluster."""
+    """The command that is printed for loopback addresses starts the cluster."""
     hosts = [f"127.{os.getpid() % 250 + 1}.{os.getpid() // 250 % 250}.{member}" for member in ALL]
     port = free_block(PORT_KINDS)
     flags = ["--output", folder / "my files", "--data", folder / "data", "--port", port]
     made = holdfast("new-cluster", *flags, *hosts)
-    check("ssh" not in made.stdout, "no step needs another machine", result=made)
-    steps = re.findall(r"^  (\S.*)", made.stdout, re.M)
-    append = f"holdfast append --deadline {PATIENCE}s hello"
-    script = ["trap 'kill $(jobs -p); wait' EXIT", *steps, append]
-    done = subprocess.run(
-        ["bash", "-ec", "\n".join(script)],
-        text=True,
-        capture_output=True,
-        env={**os.environ, "PATH": f"{PROGRAMS}:{os.environ['PATH']}"},
-    )
-    check(done.returncode == DONE, f"the steps work: {steps}", result=done)
+    step = shlex.split(re.search(r"holdfast (apply .*)", made.stdout)[1])
+    try:
+        holdfast(*step, "--yes")
+        holdfast("append", "--deadline", f"{PATIENCE}s", "hello", config=folder / "my files/client")
+    finally:
+        end_members(folder)
 
 
 def next_line(process):

@@ -10,7 +10,6 @@ programs; otherwise they are built.
 
 import contextlib
 import json
-import os
 import pathlib
 import re
 import shutil
@@ -87,8 +86,6 @@ class Site:
         printed = ""
         for name, sign, line, shown in self.pages.commands(page, words):
             self.typed += 1
-            # The terminal shows the answer, and the command does not print it.
-            shown = re.sub(r"(?<=\[y/N\] )y\n", "", shown)
             end = time.monotonic() + machines.PATIENCE
             while True:
                 said = self.do(line) if sign == "$" else self.hosts[at or name].must(line)

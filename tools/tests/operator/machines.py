@@ -7,6 +7,7 @@ import contextlib
 import os
 import pathlib
 import pty
+import select
 import shlex
 import shutil
 import subprocess
@@ -92,6 +93,27 @@ def overlay(base: pathlib.Path, folder: pathlib.Path) -> pathlib.Path:
     return folder / "root"
 
 
+def at_terminal(command: Sequence[str], answer: str) -> tuple[int, str]:
+    """The exit code, and the lines that stay on the screen."""
+    keyboard, terminal = pty.openpty()
+    process = subprocess.Popen(command, env={"PATH": PATH}, stdin=terminal, stdout=terminal,
+                               stderr=terminal)
+    os.close(terminal)
+    screen = b""
+    try:
+        # Reading fails when the last process has closed the terminal.
+        with contextlib.suppress(OSError):
+            while select.select([keyboard], [], [], 5 * PATIENCE)[0]:
+                screen += os.read(keyboard, 65536)
+                if screen.endswith(b"[y/N] "):
+                    os.write(keyboard, f"{answer}\n".encode())
+        lines = screen.decode(errors="replace").replace("\x1b[K", "").split("\r\n")
+        return process.wait(PATIENCE), "\n".join(line.split("\r")[-1] for line in lines)
+    finally:
+        process.kill()
+        os.close(keyboard)
+
+
 class Machine:
     """Its / is `base` with the machine's own changes, which are kept in memory."""
 
@@ -168,18 +190,14 @@ class Machine:
     def run(self, line: str, user: str = "root", answer: str = "") -> tuple[int, str]:
         """The exit code, and what the line printed.  Root works in /srv.
 
-        With an answer, the standard input is a terminal at which that answer is typed.
+        With an answer, it runs at a terminal, where each question gets that answer.
         """
-        with contextlib.ExitStack() as stack:
-            terminal = subprocess.DEVNULL
-            if answer:
-                keyboard, terminal = pty.openpty()
-                stack.callback(os.close, keyboard)
-                stack.callback(os.close, terminal)
-                os.write(keyboard, f"{answer}\n".encode())
-            done = subprocess.run(self.command(line, user), env={"PATH": PATH}, stdin=terminal,
-                                  stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
-                                  errors="replace", timeout=5 * PATIENCE)
+        if answer:
+            return at_terminal(self.command(line, user), answer)
+        done = subprocess.run(self.command(line, user), env={"PATH": PATH},
+                              stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                              stderr=subprocess.STDOUT, text=True, errors="replace",
+                              timeout=5 * PATIENCE)
         return done.returncode, done.stdout
 
     def must(self, line: str, user: str = "root", answer: str = "") -> str:

@@ -4,13 +4,13 @@ import json
 
 import pytest
 
+from applied import Applied
 from files_test import WAIT
-from test_repeated_steps import Operator
 
 
 @pytest.fixture
 def local(shell):
-    operator = Operator(shell, "127.0.0.1")
+    operator = Applied(shell)
     operator.running("--tls --client shop:append --client audit:read")
     return operator
 
@@ -22,7 +22,7 @@ def readers(operator):
 def test_readers(local):
     local.must("holdfast status --readers", "No reader is connected.")
     local.fails("holdfast status --readers --config t/client-shop", 6, "lacks the role read")
-    local.script(local.steps("holdfast new-listener t 127.0.0.1"))
+    local.follow("holdfast new-listener t 127.0.0.1")
     local.until(f"holdfast read --at {local.address(104)}")
     local.must(f"holdfast tail --from 1 --at {local.address(104)} --config t/client-audit >seen & "
                "reader=$!")
@@ -38,9 +38,9 @@ def test_readers(local):
 
 
 def test_listener_that_has_gone(local):
-    steps = local.steps("holdfast new-listener t 127.0.0.1")
+    local.must("holdfast new-listener t 127.0.0.1")
     for is_for_good in (False, True):
-        local.script(steps)
+        local.apply()
         local.until("holdfast status >said && grep '1 listener learns' said && ! grep Listen said")
         local.stop("t-listener1")
         local.until(f"holdfast status | grep 'Listener {local.address(4)} has learned from no'")
@@ -60,7 +60,7 @@ def test_a_removed_member_is_no_listener_that_has_gone(local):
 
 
 def test_listener_without_an_upstream_is_not_called_empty(local):
-    local.script(local.steps("holdfast new-listener t 127.0.0.1"))
+    local.follow("holdfast new-listener t 127.0.0.1")
     local.until(f"holdfast read --at {local.address(104)}")
     local.stop("t-1", "t-2", "t-3")
     local.until("holdfast doctor --json --deadline 0.2s --config t/listener1 >said; "

@@ -7,15 +7,15 @@ import time
 import pytest
 
 import holdfast
+from applied import Applied
 from cluster_testing import PATIENCE
 from ports import free_ports
-from test_repeated_steps import Operator
 
 
 @pytest.fixture
 def secured(shell):
     """A running cluster with TLS and gRPC, in the folder t."""
-    operator = Operator(shell, "127.0.0.1")
+    operator = Applied(shell)
     operator.running(f"--tls --grpc-port {operator.port + 204}")
     return operator
 
@@ -53,11 +53,11 @@ def test_names_are_looked_up_by_the_system(cluster, monkeypatch):
 
 
 def test_members_may_share_a_certificate_as_pods_do(shell, monkeypatch):
-    pods = Operator(shell, "127.0.0.1")
-    steps = pods.new_cluster(f"--tls --grpc-port {pods.port + 204} --also-name '*.pods.invalid'")
+    pods = Applied(shell)
+    pods.write(f"--tls --grpc-port {pods.port + 204} --also-name '*.pods.invalid'")
     pods.must("for n in 2 3; do for end in pem key; do cp t/member1/t-1.$end t/member$n/t-$n.$end; "
               "done; done")
-    pods.script(steps)
+    pods.apply()
     pods.append()
     pods.stop("t-1")
     look_up = socket.getaddrinfo
@@ -89,12 +89,9 @@ def test_a_tail_after_a_change_of_the_authority(secured):
     with holdfast.Client.open(secured.folder / "t/client") as renewed, \
             holdfast.Client.open(secured.folder / "forgotten") as forgotten:
         goes_on, ends = renewed.tail(), forgotten.tail()
-        for n in (1, 2, 3):
-            secured.script(secured.steps(f"holdfast renew-certificates t --change-authority {n}"))
-            secured.until("! holdfast doctor t | grep 'uses other certificates'")
-        for member in (1, 2, 3):
-            secured.stop(f"t-{member}")
-            secured.must(f"holdfastd --config t/member{member} 2>>{member}.log &")
+        for _ in range(2):
+            secured.must("holdfast renew-certificates t --change-authority --yes")
+        secured.apply("--restart")
         secured.must(f"holdfast append news --deadline {PATIENCE}s")
         assert next(goes_on).data == b"news"
         with pytest.raises(holdfast.ConfigError, match="refuses the machine's certificate"):

@@ -8,6 +8,7 @@ import time
 
 import pytest
 
+from page_testing import end_members
 from warden_testing import MEMBERS, Wardens
 
 REFUSED, NO_ANSWER, UNKNOWN, SERVICE_FAILED = 6, 7, 8, 14  # real/config/exit_code.h
@@ -27,6 +28,7 @@ def new(programs, tmp_path):
     yield make
     for cluster in made:
         cluster.kill(*cluster.processes)
+    end_members(tmp_path)
     for log in sorted(tmp_path.glob("*.log")):
         print(f"--- {log.name}", *log.read_text().splitlines()[-25:], sep="\n")
 
@@ -84,9 +86,8 @@ def test_a_new_machine_needs_the_program(new):
     warden.run("submit", "put k a")
     for kind in ("member", "listener"):
         assert "add --program" in warden.offline(f"new-{kind}", "w", "127.0.0.1", code=2)
-    steps = warden.offline("new-member", "w", "127.0.0.1", "--program", warden.program)
-    assert f"{warden.program} --config" in steps and "holdfastd" not in steps
-    address = re.search(r"member add (\S+)", steps)[1]
+    warden.offline("new-member", "w", "127.0.0.1", "--program", warden.program)
+    address = f"127.0.0.1:{warden.port + 3}"
 
     plain = [warden.program.parent.parent / "bin/holdfastd", "--config", warden.config(4)]
     warden.processes[4] = subprocess.Popen(plain, stderr=subprocess.DEVNULL)
@@ -251,14 +252,7 @@ def test_tokens_rise_after_a_restore(new, programs):
         for _ in range(4):
             queue.run("submit", "add lost")
         tokens.append(claim(job))
-        queue.wipe()
-        queue.offline("prepare-restore", queue.name, "--input", f"{restored}.input",
-                      "--deadline=0.1s", "--output", restored)
-        queue.name = restored
-        for member in MEMBERS:
-            queue.offline("restore", "--never-started", "--config", queue.config(member),
-                          "--input", f"{restored}.input")
-            queue.launch(member)
+        queue.restore("--input", f"{restored}.input")
         assert queue.run("query", "") == "1 waiting, 0 leased"
         tokens.append(claim(job))
         assert queue.run("submit", f"finish {job} {tokens[-2]}") == "lost"
@@ -277,15 +271,10 @@ def test_restore_stops_before_a_bad_command(new):
         time.sleep(0.1)
     warden.run("backup", "--output", "input")
     warden.wipe()
-    prepare = ("prepare-restore", warden.name, "--input", "input", "--deadline=0.1s", "--output=r")
-    mark = warden.offline(*prepare, "--to", early, code=2).split("at position ")[1].split(",")[0]
-    assert "the first snapshot" in warden.offline(*prepare, "--to", mark, code=2)
-    warden.offline(*prepare, "--to", good)
-    warden.name = "r"
-    for member in MEMBERS:
-        warden.offline("restore", "--replace", "--never-started", "--config", warden.config(member),
-                       "--input", "r/restored.backup")
-        warden.launch(member)
+    restore = ("restore", warden.name, "--input", "input", "--yes")
+    mark = warden.offline(*restore, "--to", early, code=2).split("at position ")[1].split(",")[0]
+    assert "the first snapshot" in warden.offline(*restore, "--to", mark, code=2)
+    warden.restore("--input", "input", "--to", good)
     assert warden.run("query", "k") == "b"
 
 

@@ -72,6 +72,12 @@ class Wardens:
         for member in self.members:
             shutil.rmtree(self.data(member))
 
+    def restore(self, *flags):
+        """The restored members are no children of this process; end_members() ends them."""
+        for member in self.members:
+            (self.config(member).parent / "program").write_text(f"{self.program}\n")
+        self.offline("restore", self.name, "--yes", *flags)
+
     def line(self, *arguments):
         return [self.programs / "holdfast", *map(str, arguments)]
 
