@@ -62,8 +62,6 @@ bool is_confirmed(const std::string& consequence) {
   return is_yes;
 }
 
-namespace {
-
 ExitCode exit_code_for(ErrorKind kind) {
   switch (kind) {
     case ErrorKind::kUnknown:
@@ -98,8 +96,6 @@ ExitCode exit_code_for(ErrorKind kind) {
   }
   HOLDFAST_UNREACHABLE("error kind");
 }
-
-}  // namespace
 
 int complain(const Failed& failed) {
   const int code = complain(std::string(real::error_name(failed.kind)) + ": " + failed.text,

@@ -34,6 +34,8 @@ struct Call {
 // How long a command waits for each answer that it needs only for a warning.
 Duration optional_answer_time(const Call& call);
 
+real::ExitCode exit_code_for(real::ErrorKind kind);
+
 // These two print an error on stderr, as one line with control characters escaped, and return the
 // exit code for it.
 int complain(const std::string& text, real::ExitCode code);

@@ -27,9 +27,8 @@ constexpr std::array kLevelNames{"ok", "warning", "problem"};
 
 constexpr const char* kDoctorFooter =
     "With a member's file, or a client's file beside it, it also examines that member's\n"
-    "directory and disk.  With FOLDER, it instead compares that folder, the machines and the log, "
-    "and\n"
-    "prints each difference with its cure.  It changes nothing.\n"
+    "directory and disk.  It changes nothing.  `holdfast apply FOLDER --dry-run` compares a\n"
+    "cluster's folder with its machines.\n"
     "Exit codes: 0 no problem (there may be warnings), 2 bad usage or configuration, 13 a problem.";
 
 const char* severity_name(Severity level) {
@@ -78,7 +77,6 @@ std::string findings_json(const Findings& findings) {
                                {"topic", finding.topic},
                                {"text", finding.text},
                                {"next_step", finding.next_step}});
-    if (!finding.commands.empty()) out["findings"].back()["commands"] = finding.commands;
   }
   return out.dump(2, ' ', false, nlohmann::ordered_json::error_handler_t::replace) + "\n";
 }
@@ -96,7 +94,6 @@ std::string findings_text(const Findings& findings) {
     text += wrapped(head, finding.text, kIndent);
     if (!finding.next_step.empty())
       text += wrapped(std::string(kIndent - 3, ' ') + "-> ", finding.next_step, kIndent);
-    if (!finding.commands.empty()) text += "\n" + finding.commands + "\n";
   }
   return text;
 }
@@ -105,14 +102,6 @@ int print_findings(Findings findings, bool as_json) {
   std::ranges::stable_sort(findings, std::greater(), &Finding::level);
   std::fputs((as_json ? findings_json(findings) : findings_text(findings)).c_str(), stdout);
   return findings.front().level == Severity::kProblem ? kExitProblem : 0;
-}
-
-int compare_folder(const std::string& path, const CommonArguments& arguments) {
-  const auto patience = patience_or_complain(arguments);
-  if (!patience) return static_cast<int>(ExitCode::kUsage);
-  const auto folder = ClusterFolder::open(path, *patience);
-  return folder ? print_findings(examine_folder(*folder), arguments.json)
-                : complain(folder.error().text, folder.error().code);
 }
 
 // Unlike other commands, `doctor` does not set up a client with prepare() first, because it must
@@ -136,11 +125,8 @@ void add_doctor_command(CLI::App& app, const std::function<void(int)>& done) {
                   "Find present and upcoming problems of this machine and the cluster",
                   *arguments);
   command->add_flag("--json", arguments->json, "Print one JSON object");
-  const auto folder = std::make_shared<std::string>();
-  command->add_option("FOLDER", *folder, "The folder that new-cluster wrote")->excludes("--config");
   command->footer(kDoctorFooter);
-  command->callback(
-      [=] { done(folder->empty() ? doctor(*arguments) : compare_folder(*folder, *arguments)); });
+  command->callback([=] { done(doctor(*arguments)); });
 }
 
 }  // namespace holdfast::tools

@@ -47,8 +47,6 @@ struct MemberArguments : CommonArguments {
   unsigned id = 0;
   std::string address;
   std::string client_address;
-  // `holdfast member config --write` puts the member list into these configuration files.
-  std::vector<std::string> write;
   bool instead = false;
   bool two = false;
   bool keeps_key = false;
@@ -299,100 +297,15 @@ int show_list(const MemberArguments& arguments) {
   return static_cast<int>(ExitCode::kDone);
 }
 
-SetupResult<File> with_present_members(const real::Config& config, const ListOfMembers& list) {
-  auto members = members_in(list, config.members);
-  if (!members) return tl::unexpected(members.error());
-  // This machine keeps the HTTP and gRPC addresses from its own file, whatever the member list
-  // says, because that file decides whether and where it serves them.
-  for (real::Config::Member& member : *members) {
-    if (!config.self || member.address != config.self->reached.address) continue;
-    member.http_address = config.self->reached.http_address;
-    member.grpc_address = config.self->reached.grpc_address;
-  }
-  ConfigText text(config);
-  text.set_members(*members);
-  if (!config.self) return text.as_file(config.file);
-  const real::Config::Member& at = config.self->reached;
-  const auto own = std::ranges::find(*members, config.self->id, &real::Config::Member::id);
-  if (own == members->end()) text.set("member", "id", "");
-  if (text.has("member", "address")) return text.as_file(config.file);
-  if (own == members->end()) {
-    // This machine was removed from the cluster, so the file's list [[members]] no longer has its
-    // addresses.  They are written into the file's section about this machine, [member], instead.
-    const auto value = [](const std::optional<real::Address>& address) {
-      return address ? toml_text(address->text()) : "";
-    };
-    text.set("member", "grpc_address", value(at.grpc_address));
-    text.set("member", "http_address", value(at.http_address));
-    text.set("member", "client_address", value(at.client_address));
-    text.set("member", "address", value(at.address));
-  }
-  return text.as_file(config.file);
-}
-
-// Returns a phrase for each member's address in the configuration file that differs from the one in
-// `list`, and so would be overwritten.  The file could be outdated, or somebody could have edited
-// it.
-std::string replaced_addresses(const real::Config& config, const ListOfMembers& list) {
-  std::string text;
-  for (const real::Config::Member& member : config.members) {
-    const auto listed = std::ranges::find(list.members, member.id, &ListedClient::id);
-    if (listed == list.members.end()) continue;
-    const auto compare = [&](const real::Address& own, const std::string& other) {
-      const auto address = real::Address::parse(other);
-      if (own.port == 0 || !address || *address == own) return;
-      text += fmt::format("{} has {} for member {}, and the log {}; ",
-                          config.file,
-                          own.text(),
-                          member.id.value,
-                          other);
-    };
-    compare(member.address, listed->address);
-    compare(member.client_address, listed->client_address);
-  }
-  return text;
-}
-
-int write_config(const MemberArguments& arguments, const Call& call, const ListOfMembers& list) {
-  // Version 0 means that the answering machine has no member list from the log, and has only
-  // repeated its own configuration file.  That answer must not be written into other files.
-  if (list.version == 0)
-    return complain("the machine that answered has no list of the members yet; repeat the command",
-                    ExitCode::kNoAnswer);
-  std::vector<File> files;
-  std::string replaced;
-  for (const std::string& place : arguments.write) {
-    const auto config = load_or_complain(place);
-    if (!config) return static_cast<int>(ExitCode::kUsage);
-    if (config->cluster != call.config.cluster || config->log != call.config.log)
-      return complain(place + ": is of another cluster; nothing was written", ExitCode::kUsage);
-    const auto file = with_present_members(*config, list);
-    if (!file) return complain(file.error().text, file.error().code);
-    files.push_back(*file);
-    replaced += replaced_addresses(*config, list);
-  }
-  if (!arguments.yes && !replaced.empty() &&
-      !is_confirmed(replaced + "the log's addresses would replace these"))
-    return static_cast<int>(ExitCode::kUsage);
-  if (const auto done = replace_files(files); !done)
-    return complain(done.error().text, done.error().code);
-  for (const File& file : files)
-    fmt::print("{} lists the members {}\n",
-               real::terminal_text(file.path.string()),
-               names_of(list.members));
-  return static_cast<int>(ExitCode::kDone);
-}
-
 int show_config(const MemberArguments& arguments) {
   const auto call = prepare(arguments);
   if (!call) return static_cast<int>(ExitCode::kUsage);
   Client client(call->client);
   const auto list = printable_list(client, call->patience);
   if (!list) return complain(list.error());
-  if (!arguments.write.empty()) return write_config(arguments, *call, *list);
   for (const NodeId id : call->config.node.preference) {
     if (std::ranges::count(list->members, id, &ListedClient::id) != 0) continue;
-    warn(fmt::format("also remove member {} from cluster.preference, or use --write", id.value));
+    warn(fmt::format("also remove member {} from cluster.preference", id.value));
   }
   std::string text;
   for (const ListedClient& member : list->members) {
@@ -431,13 +344,6 @@ void add_keep_key(CLI::App& command, MemberArguments& arguments) {
       "--keep-key",
       arguments.keeps_key,
       "Do not revoke the key of the machine that leaves, so that it can stay as a listener");
-}
-
-void add_config_options(CLI::App& command, MemberArguments& arguments) {
-  command.add_option("--write", arguments.write, "Put them into these files instead");
-  command
-      .add_flag("--yes", arguments.yes, "Go on although a file has other addresses for a member")
-      ->needs("--write");
 }
 
 // Requires: `command` has the arguments ID and HOST:PORT.
@@ -570,9 +476,7 @@ void add_member_commands(CLI::App& app, const std::function<void(int exit_code)>
   cancelling.first->footer(kCancelFooter);
   cancelling.first->add_flag(
       "--two", cancelling.second->two, "Cancel even if only two members remain");
-  const auto config =
-      add("config", "Print the current [[members]] for configuration files", show_config);
-  add_config_options(*config.first, *config.second);
+  add("config", "Print the current [[members]] for configuration files", show_config);
 }
 
 }  // namespace holdfast::tools

@@ -157,10 +157,13 @@ void compare_members(const Survey& found, Findings& findings) {
   }
 }
 
-bool lists_same_members(const real::Config& config, const Survey& found) {
-  return std::ranges::equal(config.members, found.rows, [](const auto& listed, const auto& row) {
-    return listed.id == row.member.id;
-  });
+// A file needs two of the members, so that one answers while the other is down.
+bool lists_enough_members(const real::Config& config, const Survey& found) {
+  const auto is_listed = [&](const Survey::Row& row) {
+    return std::ranges::count(config.members, row.member.id, &real::Config::Member::id) != 0;
+  };
+  return std::ranges::count_if(found.rows, is_listed) >=
+         std::min<std::ptrdiff_t>(2, std::ssize(found.rows));
 }
 
 void examine_answers(const real::Config& config, const Survey& found, Findings& findings) {
@@ -183,11 +186,12 @@ void examine_answers(const real::Config& config, const Survey& found, Findings& 
              "{} survive no more failures than {}", found.rows.size(), found.rows.size() - 1),
          "Add a member: `holdfast member add`."});
   }
-  if (!lists_same_members(config, found)) {
-    findings.push_back({kWarning,
-                        "file",
-                        config.file + " does not list the current members",
-                        "Update it with `holdfast member config --write FILE`."});
+  if (!lists_enough_members(config, found)) {
+    findings.push_back(
+        {kWarning,
+         "file",
+         config.file + " lists too few of the current members",
+         "Run `holdfast apply FOLDER`, or paste what `holdfast member config` prints."});
   }
 }
 

@@ -6,7 +6,6 @@
 #include <string>
 #include <vector>
 
-#include "real/cli/setup/cluster_folder.h"
 #include "real/config/config.h"
 
 namespace holdfast::tools {
@@ -24,8 +23,7 @@ struct Finding {
   std::string text;
   // The operator's next step.  Empty if the level is kFine.
   std::string next_step = {};
-  // Whole lines for a shell, which carry out that step.
-  std::string commands = {};
+};
 };
 
 using Findings = std::vector<Finding>;
@@ -41,8 +39,5 @@ Findings examine_machine(const real::Config& config);
 Findings examine_cluster(const real::Config& config,
                          const real::Config& machine,
                          Duration patience);
-
-// Compares the cluster's folder, the files that the machines use, and the log.
-Findings examine_folder(const ClusterFolder& folder);
 
 }  // namespace holdfast::tools

@@ -11,6 +11,7 @@
 
 #include "protocol/text/terminal_text.h"
 
+#include "real/cli/apply/commands.h"
 #include "real/cli/backup.h"
 #include "real/cli/call.h"
 #include "real/cli/catchup.h"
@@ -20,11 +21,12 @@
 #include "real/cli/input/mistyped.h"
 #include "real/cli/listeners.h"
 #include "real/cli/load.h"
+#include "real/cli/machine/install_command.h"
 #include "real/cli/members.h"
-#include "real/cli/new_cluster.h"
 #include "real/cli/output.h"
 #include "real/cli/read.h"
 #include "real/cli/rescue.h"
+#include "real/cli/restore/command.h"
 #include "real/cli/retention.h"
 #include "real/cli/revoke.h"
 #include "real/cli/roles.h"
@@ -51,7 +53,8 @@ constexpr const char* kFooter =
 
 std::vector<CommandGroup> command_groups() {
   return {
-      {"Start a cluster", {"new-cluster", "init", "new-client", "import-mesos"}},
+      {"Start a cluster",
+       {"new-cluster", "apply", "new-client", "install", "init", "import-mesos"}},
       {"Use the log, or its service", {"append", "read", "tail", "truncate", "submit", "query"}},
       {"Watch a cluster", {"status", "doctor", "listeners", "bench"}},
       {"Change a cluster",
@@ -65,7 +68,7 @@ std::vector<CommandGroup> command_groups() {
         "renew-certificates",
         "revoke",
         "upgrade"}},
-      {"Back up and restore", {"backup", "check-backup", "prepare-restore", "restore"}},
+      {"Back up and restore", {"backup", "check-backup", "restore"}},
       {"Examine and repair", {"check", "dump", "catchup", "rescue"}}};
 }
 
@@ -79,7 +82,8 @@ Manual manual() {
       .see_also = "holdfastd(8), /usr/share/doc/holdfast/operate/deploy.md",
       .examples = {
           {"Write the files of a cluster of three, with certificates:",
-           "holdfast new-cluster --name orders --tls db1 db2 db3"},
+           "holdfast new-cluster --name orders db1 db2 db3"},
+          {"Start it, or bring a change of its folder to the machines:", "holdfast apply orders"},
           {"See whether appends work, and refresh every second:", "holdfast status --watch"},
           {"Look for present and upcoming problems:", "holdfast doctor"},
           {"Append the lines of a file, many at a time:",
@@ -88,7 +92,8 @@ Manual manual() {
            "holdfast read --since 02:10 --times"},
           {"See what would be deleted if the log kept seven days:",
            "holdfast retention set --age 7d --dry-run"},
-          {"Let a new machine take the place of member 3:", "holdfast member replace 3 db4:7001"},
+          {"Let a new machine take the place of member 3:",
+           "holdfast new-member orders db4 --replaces 3 && holdfast apply orders"},
           {"Back the log up through a pipe:",
            "holdfast backup --output - | gzip > orders.backup.gz"},
       }};
@@ -149,9 +154,11 @@ int holdfast_main(int argc, char** argv) {
   add_bench_command(app, done);
   add_directory_commands(app, done);
   add_backup_commands(app, done);
+  add_restore_commands(app, done);
   add_rescue_commands(app, done);
   add_new_cluster_command(app, done);
   add_folder_commands(app, done);
+  add_install_command(app, done);
   add_doctor_command(app, done);
   add_manual(app, manual());
   add_raw_flags(app, output);

@@ -8,9 +8,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "real/cli/setup/config_text.h"
 #include "real/cli/setup/names.h"
-#include "real/cli/setup/steps.h"
 
 namespace holdfast::tools {
 namespace {
@@ -76,6 +74,9 @@ unsigned next_number(const ClusterFolder& folder, const std::string& kind) {
   unsigned last = kind == "member" ? folder.members().back().id.value : 0;
   for (const Holder& holder : folder.holders)
     last = std::max(last, holder.number_as(kind));
+  const fs::path retired = folder.path / ClusterFolder::kRetired;
+  for (std::error_code ignored; fs::exists(retired / (kind + std::to_string(last + 1)), ignored);)
+    ++last;
   return last + 1;
 }
 
@@ -92,9 +93,10 @@ struct Subject {
 // while an authority is being replaced.
 SetupResult<std::vector<File>> files_of(const Subject& subject,
                                         ConfigText& text,
-                                        const ClusterFolder& folder) {
+                                        const ClusterFolder& folder,
+                                        PemForm form) {
   const real::Config& model = folder.model().config;
-  std::vector<File> files;
+  PemTexts pems = pem_texts_of(model);
   if (model.tls) {
     const auto authority = folder.signer(subject.host.empty() ? "clients" : "members");
     if (!authority) return tl::unexpected(authority.error());
@@ -107,50 +109,80 @@ SetupResult<std::vector<File>> files_of(const Subject& subject,
                           ? authority->sign(subject.common_name)
                           : authority->sign(subject.common_name, folder.names_for(subject.host));
     if (!made) return bad_usage(made.error());
-    const auto members = read_setup_file(model.tls->pems.authority.path());
-    const auto clients = read_setup_file(model.tls->pems.client_authority.path());
-    if (!members || !clients) return tl::unexpected((members ? clients : members).error());
-    const auto add = [&](const char* key, File file) {
-      text.set("tls", key, toml_text(file.path));
-      files.push_back(std::move(file));
-    };
-    add("certificate", {subject.stem + ".pem", made->certificate});
-    add("key", {subject.stem + ".key", made->key, true});
-    add("authority", {model.cluster_name + "-members.pem", *members});
-    if (subject.host.empty()) {
-      text.set("tls", "client_authority", "");
-    } else {
-      add("client_authority", {model.cluster_name + "-clients.pem", *clients});
-    }
+    pems["certificate"] = made->certificate;
+    pems["key"] = made->key;
+    if (subject.host.empty()) pems.erase("client_authority");
+    for (const auto& [key, pem] : pems)
+      if (pem.empty()) return bad_usage(model.file + ": tls." + key + " cannot be read");
   }
   text.replace_tables("listen", "");
   text.set_members(folder.members());
-  const auto config = text.as_file(subject.stem + ".toml");
-  if (!config) return tl::unexpected(config.error());
-  files.push_back(*config);
-  return files;
+  return files_of_holder(text, subject.stem + ".toml", pems, form);
 }
 
 std::string source_of_members(const ClusterFolder& folder) {
-  if (folder.present) return "";
+  if (folder.present || folder.pending.first_start) return "";
   return fmt::format("No member answers, so [[members]] is that of {}.\n",
                      folder.model().config.file);
 }
 
-std::string problem_of_program(const NewMachineArguments& arguments, const ClusterFolder& folder) {
-  const std::string& program = arguments.program;
-  if (program.empty()) {
-    return folder.runs_service ? "this cluster runs a service, so the new machine needs its "
-                                 "program; add --program with its path on that machine"
-                               : "";
+std::string problem_of_new_machine(const NewMachineArguments& given, const ClusterFolder& folder) {
+  const std::string& other = folder.model().config.self->reached.address.host;
+  if (std::string problem = problem_of_host(given.host); !problem.empty()) return problem;
+  if (is_this_machine(given.host) != is_this_machine(other)) {
+    return fmt::format(
+        "{} and {} cannot call each other: only one of them is on loopback", given.host, other);
   }
-  // The path goes into a unit of systemd, which has its own rules for special characters.
-  if (is_this_machine(arguments.host) ||
-      (program.starts_with('/') && for_shell(program) == program &&
-       program.find('%') == std::string::npos))
-    return "";
-  return "--program: for another machine, give an absolute path without spaces or special "
-         "characters";
+  if (folder.runs_service && given.program.empty() && folder.model().program().empty()) {
+    return "this cluster runs a service, so the new machine needs its program; add --program with "
+           "its path on that machine";
+  }
+  std::vector<unsigned> ids;
+  for (const Addresses& member : folder.members())
+    ids.push_back(member.id.value);
+  if (given.replaces != 0 && folder.present && std::ranges::count(ids, given.replaces) == 0) {
+    return fmt::format("--replaces: there is no member {}; the members are {}",
+                       given.replaces,
+                       fmt::join(ids, ", "));
+  }
+  return problem_of_program(given.program, given.host);
+}
+
+// Returns the machine that the same command has written before, or null.  Several machines may be
+// on loopback, so there only --replaces shows that a command is repeated.
+SetupResult<const Holder*> twin_of(const NewMachineArguments& given, const ClusterFolder& folder) {
+  for (const Holder& holder : folder.holders) {
+    if (!holder.is_machine() || !holder.name.starts_with(given.kind)) continue;
+    const auto joins = folder.pending.joining.find(holder.name);
+    const bool is_joining = joins != folder.pending.joining.end();
+    const real::Address& at = holder.config.self->reached.address;
+    const bool is_there =
+        is_same_host(at.host, given.host) && (given.port == 0 || given.port == at.port);
+    if (given.replaces != 0 && is_joining && joins->second == given.replaces) {
+      if (is_there) return &holder;
+      return bad_usage(
+          fmt::format("{} is to replace member {} already; run `holdfast apply`, or "
+                      "delete that folder",
+                      (folder.path / holder.name).string(),
+                      given.replaces));
+    }
+    if (is_there && !is_this_machine(given.host) && given.replaces == 0 &&
+        (is_joining ? joins->second == 0 : holder.is_listener()))
+      return &holder;
+  }
+  return nullptr;
+}
+
+std::string summary_of_machine(const ClusterFolder& folder,
+                               const std::string& name,
+                               const Addresses& at) {
+  return fmt::format(
+      "{} is for the machine at {}, with clients at {}.\n{}\nNext: holdfast apply {}\n",
+      (folder.path / name).string(),
+      at.address.text(),
+      at.client_address.text(),
+      source_of_members(folder),
+      for_shell(folder.path));
 }
 
 std::string problem_of_new_client(const std::string& client, const ClusterFolder& folder) {
@@ -170,126 +202,83 @@ std::string problem_of_new_client(const std::string& client, const ClusterFolder
          "docs/operate/access.md";
 }
 
-// Returns the commands that give the client its roles in the log, or "" without TLS.
-std::string role_steps(const std::string& client, const ClusterFolder& folder) {
-  const real::Config& model = folder.model().config;
-  if (!model.tls) return "";
-  const auto step = [&](const std::string& role, const std::string& name) {
-    return fmt::format(
-        "  holdfast roles add --config {} {} {}\n", for_shell(model.file), role, for_shell(name));
-  };
-  std::string steps = "\nGive it its roles, while the cluster runs:\n\n";
-  // A log without roles needs an administrator first.
-  const auto administrator = folder.find("client");
-  const auto certificate = administrator ? (*administrator)->certificate() : std::nullopt;
-  if (folder.access && !folder.has_log_roles() && certificate)
-    steps += step("administer", certificate->name);
-  for (const std::string& role : roles_in(client))
-    steps += step(role, name_in(client));
-  return steps;
-}
-
-// A command that is typed twice makes a second machine on the same host.
-std::string note_of_twin(const ClusterFolder& folder, const NewMachineArguments& arguments) {
-  for (const Holder& holder : folder.holders) {
-    if (is_this_machine(arguments.host) || !holder.is_machine() ||
-        !holder.name.starts_with(arguments.kind) || holder.listed_as != NodeId{} ||
-        !is_same_host(holder.config.self->reached.address.host, arguments.host))
-      continue;
-    return fmt::format(
-        "Warning: {} is for that host too. If you meant it, delete the new folder;\n`holdfast "
-        "doctor {}` prints its steps again.\n",
-        (folder.path / holder.name).string(),
-        for_shell(folder.path));
-  }
-  return "";
-}
-
 }  // namespace
 
-SetupResult<std::string> write_new_machine(const ClusterFolder& folder,
+SetupResult<std::string> write_new_machine(ClusterFolder& folder,
                                            const NewMachineArguments& arguments) {
-  if (const auto current = folder.check_is_current(); !current)
-    return tl::unexpected(current.error());
+  if (const std::string problem = problem_of_new_machine(arguments, folder); !problem.empty())
+    return bad_usage(problem);
+  const auto twin = twin_of(arguments, folder);
+  if (!twin) return tl::unexpected(twin.error());
+  if (*twin != nullptr)
+    return summary_of_machine(folder, (*twin)->name, (*twin)->config.self->reached);
   const std::string& kind = arguments.kind;
   const std::string& host = arguments.host;
-  if (const std::string problem = problem_of_host(host); !problem.empty())
-    return bad_usage(problem);
   const real::Config& model = folder.model().config;
-  if (is_this_machine(host) != is_this_machine(model.self->reached.address.host)) {
-    return bad_usage(
-        fmt::format("{} and {} cannot call each other: only one of them is on loopback",
-                    host,
-                    model.self->reached.address.host));
-  }
-  if (const std::string problem = problem_of_program(arguments, folder); !problem.empty())
-    return bad_usage(problem);
   const auto addresses = addresses_for(arguments, folder);
   if (!addresses) return tl::unexpected(addresses.error());
   const std::string number = std::to_string(next_number(folder, kind));
   const bool shares = is_this_machine(host) || !ports_used_on(host, folder).empty();
   const std::string stem =
       model.cluster_name + (shares ? "-" + (kind == "member" ? "" : kind) + number : "");
-  const real::Config::Self self{
-      {}, fs::path(model.self->data_directory).replace_filename(stem), *addresses};
+  const fs::path data = fs::path(model.self->data_directory).replace_filename(stem);
   ConfigText text(model);
-  text.replace_tables("member",
-                      fmt::format("[member]\ndata_directory = {}\n{}\n",
-                                  toml_text(self.data_directory),
-                                  address_lines(*addresses)));
+  text.replace_tables(
+      "member",
+      fmt::format(
+          "[member]\ndata_directory = {}\n{}\n", toml_text(data), address_lines(*addresses)));
   if (folder.has_log_roles()) text.replace_tables("roles", "");
-  const auto files = files_of(
-      {stem, fmt::format("{} {} {}", model.cluster_name, kind, number), host}, text, folder);
+  auto files =
+      files_of({stem, fmt::format("{} {} {}", model.cluster_name, kind, number), host},
+               text,
+               folder,
+               model.tls && model.tls->pems.key.is_inside() ? PemForm::kInside : PemForm::kBeside);
   if (!files) return tl::unexpected(files.error());
-  const fs::path own = folder.path / (kind + number);
-  if (const auto made = create_folder(own, *files); !made) return tl::unexpected(made.error());
-
-  const MachineSteps steps(
-      own / (stem + ".toml"), model.cluster, self, model.tls ? stem + ".key" : "");
-  const std::string said = fmt::format(
-      "The files of the new {} are in {}.\n{}\nStart it{}:\n\n{}{}\n",
-      kind,
-      own.string(),
-      note_of_twin(folder, arguments) + source_of_members(folder),
-      is_this_machine(host) ? "" : ", with the package installed on " + host,
-      steps.copy_folder(),
-      arguments.program.empty() ? steps.start() : steps.start_service(arguments.program));
-  if (kind != "member")
-    return said + "It then learns the log, and serves clients at " +
-           addresses->client_address.text() + ".\n";
-  // The printed `member add` command names the new machine's configuration file, which lists the
-  // present members.  The administrator's configuration file may be out of date.
-  const std::string address = addresses->address.text();
-  return said + fmt::format(
-                    "Then add it. To replace a member, write `replace ID` for `add`:\n\n"
-                    "  holdfast member add {} --config {}{}\n",
-                    address.starts_with('[') ? for_shell(address) : address,
-                    for_shell(own),
-                    folder.members().size() == 1 ? " --two" : "");
+  const std::string program =
+      arguments.program.empty() ? folder.model().program() : arguments.program;
+  if (!program.empty()) files->push_back(program_file("", program));
+  if (kind == "member") folder.pending.joining[kind + number] = arguments.replaces;
+  return folder.save()
+      .and_then([&] { return create_folder(folder.path / (kind + number), *files); })
+      .map([&] { return summary_of_machine(folder, kind + number, *addresses); });
 }
 
-SetupResult<std::string> write_new_client(const ClusterFolder& folder, const std::string& client) {
-  if (const auto current = folder.check_is_current(); !current)
-    return tl::unexpected(current.error());
+SetupResult<std::string> write_new_client(ClusterFolder& folder,
+                                          const std::string& client,
+                                          PemForm form) {
   const real::Config& model = folder.model().config;
   if (const std::string problem = problem_of_new_client(client, folder); !problem.empty())
     return bad_usage(problem);
   const std::string name = name_in(client);
+  const fs::path own = folder.path / ("client-" + name);
+  const auto known = folder.find(own.filename());
+  if (known && folder.is_revoked(**known)) {
+    return refusal(
+        fmt::format("{} exists, and is revoked; give it a new key with `holdfast "
+                    "renew-certificates {} {} --new-key`",
+                    own.string(),
+                    for_shell(folder.path),
+                    own.filename().string()));
+  }
   ConfigText text(model);
   for (const char* const table : {"member", "roles", "store", "log", "tunables"})
     text.replace_tables(table, "");
+  text.set("cluster", "earlier_ids", "");
   if (!model.tls) text.replace_tables("tls", "");
-  const auto files = files_of({model.cluster_name + "-client", name, ""}, text, folder);
+  const auto files = files_of({model.cluster_name + "-client", name, ""}, text, folder, form);
   if (!files) return tl::unexpected(files.error());
-  const fs::path own = folder.path / ("client-" + name);
-  if (auto made = create_folder(own, *files); !made) {
-    // The command may be typed again because its steps were lost.
-    if (made.error().code == real::ExitCode::kForeign)
-      made.error().steps = role_steps(client, folder);
-    return tl::unexpected(made.error());
-  }
-  return fmt::format("The client {} needs {}.\n{}", name, own.string(), source_of_members(folder)) +
-         role_steps(client, folder);
+  for (const std::string& role : model.tls ? roles_in(client) : std::vector<std::string>())
+    folder.pending.roles[role].insert(name);
+  const bool is_one_file = !model.tls || form == PemForm::kInside;
+  return folder.save()
+      .and_then([&] { return known ? SetupResult<void>() : create_folder(own, *files); })
+      .map([&] {
+        if (known) return fmt::format("{} exists, and stays as it is.\n", own.string());
+        return fmt::format("The client {} needs {}.\n{}",
+                           name,
+                           (is_one_file ? own / files->back().path : own).string(),
+                           source_of_members(folder));
+      });
 }
 
 }  // namespace holdfast::tools

@@ -1,11 +1,12 @@
 #pragma once
 
-// Adds the folder of a machine or a client to a cluster's folder.  Both functions return the steps
-// that remain, and change nothing if they fail.
+// Adds the folder of a machine or a client to a cluster's folder, and notes in pending.toml what
+// remains to be done.  Both functions return the text for the operator, and can be repeated.
 
 #include <string>
 
 #include "real/cli/setup/cluster_folder.h"
+#include "real/cli/setup/config_text.h"
 
 namespace holdfast::tools {
 
@@ -18,14 +19,18 @@ struct NewMachineArguments {
   unsigned client_port = 0;
   unsigned http_port = 0;
   unsigned grpc_port = 0;
-  // The path of the service's program on that machine, or empty for a plain log.
+  // The path of the service's program on that machine, or empty for that of the others.
   std::string program = {};
+  // The id of the member that it replaces, or 0.
+  unsigned replaces = 0;
 };
 
-SetupResult<std::string> write_new_machine(const ClusterFolder& folder,
+SetupResult<std::string> write_new_machine(ClusterFolder& folder,
                                            const NewMachineArguments& arguments);
 
-// `client` is NAME or NAME:ROLE,ROLE.  The roles go into the files of all machines.
-SetupResult<std::string> write_new_client(const ClusterFolder& folder, const std::string& client);
+// `client` is NAME or NAME:ROLE,ROLE.
+SetupResult<std::string> write_new_client(ClusterFolder& folder,
+                                          const std::string& client,
+                                          PemForm form);
 
 }  // namespace holdfast::tools

@@ -35,9 +35,6 @@ SetupResult<std::vector<Holder>> read_holders(const fs::path& folder) {
     if (!config) return bad_usage(config.error().front().to_text());
     if (std::ranges::count(holders, name, &Holder::name) != 0)
       return bad_usage((folder / name).string() + " has several configurations; keep only one");
-    if (!holders.empty() && holders.front().config.cluster != config->cluster)
-      return bad_usage(config->file + " and " + holders.front().config.file +
-                       " differ in cluster.id");
     holders.push_back({name, std::move(*config)});
   }
   if (error) return bad_usage(folder.string() + ": cannot be read: " + error.message());
@@ -59,56 +56,57 @@ struct MachineAnswers {
   // cluster does.
   std::vector<real::Address> own;
   std::optional<real::Address> other;
+  // True if that one has been restored in the place of this one.
+  bool is_heir = false;
 };
 
-MachineAnswers ask_machines(std::vector<Holder>& holders, Duration patience) {
+MachineAnswers ask_machines(const std::vector<Holder>& holders, Duration patience) {
   MachineAnswers heard;
   std::vector<real::Address> asked;
-  const auto answers = [&](const Holder& as, const real::Address& at) {
+  const auto ask = [&](const Holder& as, const real::Address& at) {
     auto options = as.config.client_options();
-    if (!options) return false;
+    if (!options || std::ranges::count(asked, at) != 0) return;
     asked.push_back(at);
     options->members = {{NodeId{}, at}};
-    const auto list = real::Client(*options).members(NodeId{}, patience);
-    if (!list) {
-      if (!heard.other && real::is_other_cluster(list.error())) heard.other = at;
-      return false;
-    }
+    real::Client client(*options);
+    const auto list = client.members(NodeId{}, patience);
+    const bool is_heir = client.options().cluster != as.config.cluster;
+    heard.is_heir |= is_heir;
+    if (!heard.other && (is_heir || (!list && real::is_other_cluster(list.error()))))
+      heard.other = at;
+    if (!list || is_heir) return;
     heard.own.push_back(at);
     if (!list->members.empty() && (!heard.newest || list->version > heard.newest->version))
       heard.newest = *list;
-    return true;
   };
-  for (Holder& holder : holders) {
-    if (holder.is_machine())
-      holder.is_gone = !answers(holder, holder.config.self->reached.client_address);
-  }
+  for (const Holder& holder : holders)
+    if (holder.is_machine()) ask(holder, holder.config.self->reached.client_address);
   for (const Holder& holder : holders) {
     for (const real::Config::Member& member : holder.config.members)
-      if (std::ranges::count(asked, member.client_address) == 0)
-        answers(holder, member.client_address);
+      ask(holder, member.client_address);
   }
   return heard;
 }
 
-// Asks the members whether they run a service and which roles and revocations the log stores, and
-// records both in `folder`.  Requires: folder.present, the current list of members, is set.
-void ask_about_log(ClusterFolder& folder, Duration patience) {
-  auto options = folder.model().config.client_options();
-  if (!options) return;
-  options->members.clear();
-  for (const real::Config::Member& member : folder.members())
-    options->members.push_back({member.id, member.client_address});
+// Asks the members for their status, and for the roles and revocations in the log.  Returns false
+// if none answers, or if the coordinator refuses.
+bool ask_about_log(ClusterFolder& folder, const Holder& as) {
+  const auto options = folder.options_of(as);
+  if (!options) return false;
   real::Client client(*options);
+  bool is_allowed = true;
   for (const real::Config::Member& member : folder.members()) {
-    const auto status = client.status(member.id, patience);
+    const auto status = client.status(member.id, folder.patience);
     if (!status) continue;
+    folder.statuses[member.id] = *status;
     folder.runs_service |= status->service.has_value();
     folder.clock_ms = std::max(folder.clock_ms, status->clock_ms);
     if (status->role != real::MemberRole::kCoordinator) continue;
-    if (const auto report = client.show_retention(member.client_address, patience))
-      folder.access = report->access;
+    const auto report = client.show_retention(member.client_address, folder.patience);
+    if (report) folder.access = report->access;
+    is_allowed = report || report.error().kind != real::ErrorKind::kNotAllowed;
   }
+  return is_allowed && !folder.statuses.empty();
 }
 
 // Finds the machine's id by its address or, if it has moved, by the id in its file.
@@ -142,28 +140,24 @@ SetupResult<void> remember_revoked(const std::string& file, const KeyNames& keys
   return replace_files({{record, lines}});
 }
 
-unsigned Holder::number_as(const std::string& kind) const {
+File program_file(const fs::path& folder, const std::string& program) {
+  std::error_code ignored;
+  const bool is_path = program.find('/') != std::string::npos;
+  return {folder / Holder::kProgramFile,
+          (is_path ? fs::absolute(program, ignored).string() : program) + "\n"};
+}
+
+unsigned Holder::number_as(const std::string& prefix) const {
   unsigned number = 0;
-  if (name.starts_with(kind))
-    std::from_chars(name.data() + kind.size(), name.data() + name.size(), number);
+  if (name.starts_with(prefix))
+    std::from_chars(name.data() + prefix.size(), name.data() + name.size(), number);
   return number;
 }
 
-bool Holder::has_mark(const char* mark) const {
-  std::error_code ignored;
-  return fs::exists(fs::path(config.file).replace_filename(mark), ignored);
-}
-
-fs::path Holder::file_of_replaced_keys() const {
-  return fs::path(config.file).replace_filename(".replaced-keys");
-}
-
-MachineSteps Holder::steps() const {
-  return {config.file, config.cluster, *config.self};
-}
-
-MachineSteps Holder::steps_with_key() const {
-  return {config.file, config.cluster, *config.self, config.tls ? config.tls->pems.key.path() : ""};
+std::string Holder::program() const {
+  const std::string text =
+      read_setup_file(fs::path(config.file).replace_filename(kProgramFile)).value_or("");
+  return text.substr(0, text.find('\n'));
 }
 
 std::optional<real::Peer> Holder::certificate() const {
@@ -174,8 +168,22 @@ std::optional<real::Peer> Holder::certificate() const {
 SetupResult<ClusterFolder> ClusterFolder::read(const std::string& path) {
   auto holders = read_holders(path);
   if (!holders) return tl::unexpected(holders.error());
-  ClusterFolder folder{path, std::move(*holders), std::nullopt};
+  auto pending = Pending::read(path);
+  if (!pending) return tl::unexpected(pending.error());
+  ClusterFolder folder{path, std::move(*holders), std::move(*pending)};
   const real::Config& first = folder.holders.front().config;
+  for (const Holder& holder : folder.holders) {
+    // A restore rewrites the files one by one.
+    if (holder.config.cluster != first.cluster && folder.pending.restore.empty())
+      return bad_usage(holder.config.file + " and " + first.file + " differ in cluster.id");
+  }
+  // A command was killed before it had written such a folder, or after it had retired it.
+  const auto is_missing = [&](const std::string& name) {
+    const auto found = folder.find(name);
+    return !found || !(*found)->is_machine();
+  };
+  std::erase_if(folder.pending.joining, [&](const auto& one) { return is_missing(one.first); });
+  std::erase_if(folder.pending.leaving, is_missing);
   if (!consists_of(first.cluster_name, "_-"))
     return bad_usage(first.file + ": cluster.name names files, so use letters, digits, _ and -");
   return folder;
@@ -191,46 +199,78 @@ SetupResult<ClusterFolder> ClusterFolder::open(const std::string& path, Duration
     const auto present = members_in(*heard.newest, folder.holders.front().config.members);
     if (!present) return tl::unexpected(present.error());
     folder.present = *present;
+    folder.list = *heard.newest;
   }
   // The folder's cluster counts as running only if a majority of its members answer.  After a
   // backup was restored into a new cluster, a leftover machine may still answer for the old one.
   const auto answering = std::ranges::count_if(folder.members(), [&](const auto& member) {
     return std::ranges::count(heard.own, member.client_address) != 0;
   });
-  if (2 * answering <= std::ssize(folder.members())) folder.other_cluster_at = heard.other;
-  std::size_t found = 0;
-  for (Holder& holder : folder.holders) {
-    if (!folder.present || !holder.is_machine()) continue;
-    holder.listed_as = id_in(*folder.present, holder, folder.holders);
-    if (holder.listed_as != NodeId{}) ++found;
-  }
-  const bool all_have_folders = found == folder.members().size();
-  // A machine that does not answer counts as gone only if every present member was matched to a
-  // configuration folder.  Otherwise it may be an unmatched member whose address has changed.
+  if (heard.is_heir || 2 * answering <= std::ssize(folder.members()))
+    folder.other_cluster_at = heard.other;
+  if (!folder.present) return opened;
   for (Holder& holder : folder.holders)
-    holder.is_gone &= all_have_folders && holder.listed_as == NodeId{} && !holder.is_listener();
-  if (folder.present) ask_about_log(folder, patience);
+    if (holder.is_machine()) holder.listed_as = id_in(*folder.present, holder, folder.holders);
+  if (!heard.is_heir && !ask_about_log(folder, folder.administrator()))
+    folder.refuses_administrator = ask_about_log(folder, folder.model());
   return opened;
 }
 
-SetupResult<void> ClusterFolder::check_is_current() const {
-  if (!other_cluster_at || awaits_restore()) return {};
-  return tl::unexpected(SetupError{
-      path.string() + ": another cluster answers at " + other_cluster_at->text() +
-          ", so nothing was changed; name the folder of that cluster, which after a restore is the "
-          "one that `holdfast prepare-restore` wrote",
-      real::ExitCode::kRefused});
+SetupResult<void> ClusterFolder::save() const {
+  return pending.write(path);
 }
 
-bool ClusterFolder::awaits_restore() const {
-  std::error_code ignored;
-  return fs::exists(path / kRestorePlanFile, ignored) &&
-         std::ranges::none_of(holders, [](const Holder& one) { return one.has_mark(kPrepared); });
+SetupResult<void> ClusterFolder::check_is_current() const {
+  if (!pending.restore.empty()) {
+    return refusal(
+        "a restore is under way, so nothing was changed; finish it with `holdfast restore " +
+        for_shell(path) + "`");
+  }
+  return check_no_other_cluster();
+}
+
+SetupResult<void> ClusterFolder::check_no_other_cluster() const {
+  if (!other_cluster_at) return {};
+  return refusal(path.string() + ": another cluster answers at " + other_cluster_at->text() +
+                 ", so nothing was changed; name the folder of that cluster; after a restore, "
+                 "copies of the folder from before it are out of date");
+}
+
+const Holder& ClusterFolder::administrator() const {
+  const auto client = find("client");
+  return client && !refuses_administrator ? **client : model();
+}
+
+tl::expected<real::ClientOptions, std::string> ClusterFolder::options_of(const Holder& as) const {
+  auto options = as.config.client_options();
+  if (!options) return options;
+  options->members.clear();
+  for (const real::Config::Member& member : members())
+    options->members.push_back({member.id, member.client_address});
+  return options;
+}
+
+SetupResult<void> ClusterFolder::retire(const std::string& name) const {
+  std::error_code error;
+  fs::create_directory(path / kRetired, error);
+  fs::path target = path / kRetired / name;
+  while (fs::exists(target, error))
+    target += "+";
+  fs::rename(path / name, target, error);
+  if (!error) return {};
+  return tl::unexpected(SetupError{(path / name).string() + ": cannot be moved: " + error.message(),
+                                   real::ExitCode::kStorage});
 }
 
 const Holder& ClusterFolder::model() const {
-  const auto listed =
-      std::ranges::find_if(holders, [](const Holder& one) { return one.listed_as != NodeId{}; });
+  // A member that is being replaced is about to lose its key.
+  const auto stays = [this](const Holder& one) {
+    const auto replaces = [&](const auto& joining) {
+      return joining.second == one.listed_as.value;
+    };
+    return one.listed_as != NodeId{} && std::ranges::none_of(pending.joining, replaces);
+  };
+  const auto listed = std::ranges::find_if(holders, stays);
   return listed == holders.end() ? holders.front() : *listed;
 }
 
@@ -247,52 +287,35 @@ SetupResult<const Holder*> ClusterFolder::find(const std::string& name) const {
   return bad_usage(path.string() + " has no folder '" + name + "'; it has" + names);
 }
 
-std::vector<std::string> ClusterFolder::keys_to_revoke(const Holder& holder) const {
-  std::istringstream lines(read_setup_file(holder.file_of_replaced_keys()).value_or(""));
-  const auto own = holder.certificate();
-  std::vector<std::string> keys;
-  for (std::string key; lines >> key;) {
-    const bool is_done = access && access->revoked.contains(key);
-    if (real::is_key_fingerprint(key) && !is_done && !(own && own->key == key)) keys.push_back(key);
-  }
-  return keys;
-}
-
 KeyNames ClusterFolder::revoked_keys() const {
-  if (access) return access->revoked;
-  KeyNames keys;
-  std::istringstream lines(read_setup_file(path / kRevokedFile).value_or(""));
+  KeyNames keys = access ? access->revoked : KeyNames();
+  std::istringstream lines(access ? "" : read_setup_file(path / kRevokedFile).value_or(""));
   for (std::string key; lines >> key;)
     if (real::is_key_fingerprint(key)) keys.try_emplace(key);
-  for (const Holder& holder : holders) {
-    for (const std::string& key : keys_to_revoke(holder))
-      keys.try_emplace(key);
-  }
+  keys.insert(pending.revoke.begin(), pending.revoke.end());
   return keys;
 }
 
 bool ClusterFolder::is_revoked(const Holder& holder) const {
-  const auto certificate = access ? holder.certificate() : std::nullopt;
-  return certificate && access->revoked.contains(certificate->key);
+  const auto certificate = holder.certificate();
+  return certificate && revoked_keys().contains(certificate->key);
 }
 
-real::ClientResult<real::MachineFiles> ClusterFolder::files_at(const Holder& machine) const {
+real::ClientResult<real::Branch> ClusterFolder::inspect(const Holder& machine) const {
   real::Address at = machine.config.self->reached.client_address;
   for (const real::Config::Member& member : members())
     if (member.id == machine.listed_as) at = member.client_address;
-  // The machine's own certificate may be the one that the machine does not accept.
+  // The machine may not accept each of these certificates yet.
   real::ClientResult<real::Branch> branch = tl::unexpected(real::Failed{
       .kind = real::ErrorKind::kUnreachable, .text = "its certificates cannot be read"});
   for (const Holder* const as : {&model(), &machine}) {
     auto options = as->config.client_options();
     if (!options) continue;
     options->members = {{NodeId{}, at}};
-    options->configured.clear();
     branch = real::Client(*options).inspect(at, real::ListenersRequest::Detail::kFiles, patience);
     if (branch || branch.error().kind != real::ErrorKind::kRefused) break;
   }
-  return branch.map(
-      [](const real::Branch& told) { return told.files.value_or(real::MachineFiles()); });
+  return branch;
 }
 
 std::vector<std::string> ClusterFolder::names_for(const std::string& host) const {
@@ -303,19 +326,11 @@ std::vector<std::string> ClusterFolder::names_for(const std::string& host) const
   return names;
 }
 
-bool ClusterFolder::is_changing_authority(const std::string& kind) const {
-  std::error_code ignored;
-  return fs::exists(authority_file(kind + kNew), ignored);
-}
-
 SetupResult<Authority> ClusterFolder::signer(const std::string& kind) const {
-  if (!is_changing_authority(kind)) return authority(kind);
-  auto next = authority(kind + kNew);
-  const auto is_signed = [&](const Holder& holder) {
-    return holder.config.tls &&
-           next->has_signed(holder.config.tls->pems.certificate.read().value_or(""));
-  };
-  return !next || std::ranges::any_of(holders, is_signed) ? next : authority(kind);
+  using enum Pending::Stage;
+  const bool is_new = pending.authority >= (kind == "clients" ? kSignClients : kSignMachines);
+  std::error_code ignored;
+  return authority(is_new && fs::exists(authority_file(kind + kNew), ignored) ? kind + kNew : kind);
 }
 
 fs::path ClusterFolder::authority_file(const std::string& kind) const {

@@ -24,6 +24,18 @@ bool is_table_header(const std::string& line) {
   return bare_line(line).starts_with('[');
 }
 
+// Returns the keys of [tls] that the configuration has, with their texts.  The private key comes
+// first, so that the old certificate still names the old key if a command is killed between them.
+std::vector<std::pair<std::string, real::Pem>> pems_named_in(const real::Config& config) {
+  if (!config.tls) return {};
+  const real::TlsPems& pems = config.tls->pems;
+  std::vector<std::pair<std::string, real::Pem>> all{
+      {"key", pems.key}, {"certificate", pems.certificate}, {"authority", pems.authority}};
+  if (ConfigText(config).has("tls", "client_authority"))
+    all.emplace_back("client_authority", pems.client_authority);
+  return all;
+}
+
 }  // namespace
 
 std::string toml_text(const std::string& text) {
@@ -158,18 +170,68 @@ SetupResult<File> ConfigText::as_file(const std::filesystem::path& path) const {
                    parsed.error().front().to_text());
 }
 
+PemTexts pem_texts_of(const real::Config& config) {
+  PemTexts texts;
+  for (const auto& [key, pem] : pems_named_in(config))
+    texts[key] = pem.read().value_or("");
+  return texts;
+}
+
+SetupResult<void> write_pem_texts(const real::Config& config, const PemTexts& texts) {
+  ConfigText text(config);
+  std::vector<File> files;
+  bool changes_inside = false;
+  for (const auto& [key, pem] : pems_named_in(config)) {
+    const std::string& wanted = texts.at(key);
+    if (wanted == pem.read().value_or("")) continue;
+    changes_inside |= pem.is_inside();
+    if (pem.is_inside()) {
+      text.set_pem(key, wanted);
+    } else if (std::ranges::count(files, std::filesystem::path(pem.file()), &File::path) == 0) {
+      files.push_back({pem.file(), wanted, key == "key"});
+    }
+  }
+  if (changes_inside) {
+    const auto file = text.as_file(config.file);
+    if (!file) return tl::unexpected(file.error());
+    files.push_back(*file);
+  }
+  return replace_files(files);
+}
+
+SetupResult<std::vector<File>> files_of_holder(ConfigText text,
+                                               const std::filesystem::path& path,
+                                               const PemTexts& pems,
+                                               PemForm form) {
+  const std::string& cluster = text.original().cluster_name;
+  const std::string stem = path.stem();
+  std::vector<File> files;
+  // A new key goes to the top of its table, so they end up in the opposite order.
+  for (const auto& [key, name] : {std::pair("client_authority", cluster + "-clients.pem"),
+                                  std::pair("authority", cluster + "-members.pem"),
+                                  std::pair("key", stem + ".key"),
+                                  std::pair("certificate", stem + ".pem")}) {
+    if (!pems.contains(key)) {
+      if (!pems.empty()) text.add("tls", key, "");
+    } else if (form == PemForm::kInside) {
+      text.set_pem(key, pems.at(key));
+    } else {
+      text.add("tls", key, toml_text(name));
+      files.push_back({path.parent_path() / name, pems.at(key), name.ends_with(".key")});
+    }
+  }
+  return text.as_file(path).map([&](const File& file) {
+    files.push_back(file);
+    return files;
+  });
+}
+
 SetupResult<File> with_pem_inside(const real::Config& config, const std::filesystem::path& path) {
   ConfigText text(config);
-  if (!config.tls) return text.as_file(path);
-  const real::TlsPems& pems = config.tls->pems;
-  for (const auto& [key, pem] : {std::pair("certificate", &pems.certificate),
-                                 std::pair("key", &pems.key),
-                                 std::pair("authority", &pems.authority),
-                                 std::pair("client_authority", &pems.client_authority)}) {
-    if (!text.has("tls", key)) continue;
-    const auto read = pem->read();
-    if (!read) return bad_usage(pem->name() + ": cannot be read: " + read.error());
-    if (real::pem_blocks_in(*read).empty()) return bad_usage(pem->name() + ": holds no PEM text");
+  for (const auto& [key, pem] : pems_named_in(config)) {
+    const auto read = pem.read();
+    if (!read) return bad_usage(pem.name() + ": cannot be read: " + read.error());
+    if (real::pem_blocks_in(*read).empty()) return bad_usage(pem.name() + ": holds no PEM text");
     text.set_pem(key, *read);
   }
   return text.as_file(path);

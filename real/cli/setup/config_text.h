@@ -3,6 +3,7 @@
 // Changes the text of a configuration, and keeps the rest of it with its comments.  It understands
 // tables under headers with a key on each line, so the caller has to parse the result.
 
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -56,6 +57,8 @@ class ConfigText {
   // The file is secret if the private key is inside.
   SetupResult<File> as_file(const std::filesystem::path& path) const;
 
+  const real::Config& original() const { return config_; }
+
  private:
   using Line = std::vector<std::string>::iterator;
 
@@ -69,6 +72,25 @@ class ConfigText {
   // A table whose header was not found.
   std::string missing_;
 };
+
+// The PEM texts of a configuration by their keys in [tls], such as "certificate".  The functions
+// below hide whether a text is inside the configuration, or in a file of its own.
+using PemTexts = std::map<std::string, std::string>;
+
+// Returns the texts that the configuration names.  A text that cannot be read is empty.
+PemTexts pem_texts_of(const real::Config& config);
+
+// Writes those of `texts` that have changed, each where the configuration keeps it.
+SetupResult<void> write_pem_texts(const real::Config& config, const PemTexts& texts);
+
+// Where the PEM texts of a new holder go.
+enum class PemForm : std::uint8_t { kInside, kBeside };
+
+// Returns the files of a new holder: `text` as the file `path`, with `pems` in it or beside it.
+SetupResult<std::vector<File>> files_of_holder(ConfigText text,
+                                               const std::filesystem::path& path,
+                                               const PemTexts& pems,
+                                               PemForm form);
 
 // Returns the configuration as the file `path`, with the texts of its PEM files inside.
 SetupResult<File> with_pem_inside(const real::Config& config, const std::filesystem::path& path);

@@ -38,10 +38,15 @@ int write_new(const fs::path& path, const File& file) {
   if (error) return error.value();
   const real::Descriptor out = real::open_descriptor(path, O_WRONLY | O_CREAT | O_EXCL);
   if (!out.is_open()) return errno;
-  // The umask narrows only the folders.  A file keeps its mode when it is copied to its machine,
-  // where it belongs to root, and the member must read it.
+  // The umask narrows only the folders.  A file keeps its mode if it is copied to its machine by
+  // hand, where it belongs to root, and the member must read it.
   if (!file.is_secret) (void)::fchmod(out.get(), 0644);
   return write_and_sync(out.get(), file.text);
+}
+
+// Makes a rename or a removal of `path` durable.  Some file systems cannot sync a folder.
+void sync_folder_of(const fs::path& path) {
+  (void)::fsync(real::open_descriptor(path.parent_path() / ".", O_RDONLY | O_DIRECTORY).get());
 }
 
 struct Replacement {
@@ -61,6 +66,7 @@ int write_draft(const File& file, std::vector<Replacement>& drafts) {
     old.st_gid = ::getegid();
     old.st_mode = file.is_secret ? 0600 : 0644;
   }
+  if (file.is_secret && (old.st_mode & S_IROTH) != 0) old.st_mode = 0600;
   // A command that was killed may have left drafts, also of keys.
   const std::string prefix = "." + target.filename().string() + ".part-";
   for (fs::directory_iterator at(target.parent_path(), error), end; !error && at != end;
@@ -82,6 +88,10 @@ tl::unexpected<SetupError> bad_usage(std::string text) {
   return tl::unexpected(SetupError{std::move(text)});
 }
 
+tl::unexpected<SetupError> refusal(std::string text) {
+  return tl::unexpected(SetupError{std::move(text), ExitCode::kRefused});
+}
+
 FolderLock::FolderLock(const fs::path& folder, Manner manner)
     : file_(real::open_descriptor(folder, O_RDONLY | O_DIRECTORY)),
       is_busy_(::flock(file_.get(), LOCK_EX | (manner == kTry ? LOCK_NB : 0)) != 0 &&
@@ -94,10 +104,6 @@ SetupResult<std::string> read_setup_file(const fs::path& path) {
 }
 
 SetupResult<void> create_folder(const fs::path& folder, const std::vector<File>& files) {
-  return create_folder(folder, [&](const fs::path&) { return files; });
-}
-
-SetupResult<void> create_folder(const fs::path& folder, const FillFolder& fill) {
   const fs::path target = folder.has_filename() ? folder : folder.parent_path();
   std::error_code error;
   const auto exists = [&] { return fs::exists(fs::symlink_status(target, error)); };
@@ -115,14 +121,14 @@ SetupResult<void> create_folder(const fs::path& folder, const FillFolder& fill) 
   // A command that was killed may have left files there.
   for (const fs::path& left : std::vector<fs::path>(fs::directory_iterator(draft, error), {}))
     fs::remove_all(left, error);
-  auto made = fill(draft).and_then([&](const std::vector<File>& files) -> SetupResult<void> {
+  auto made = [&]() -> SetupResult<void> {
     for (const File& file : files) {
       if (const int problem = write_new(draft / file.path, file))
         return cannot_write(folder / file.path, problem, "nothing was kept");
     }
     if (::rename(draft.c_str(), target.c_str()) == 0) return {};
     return cannot_write(folder, errno, "nothing was kept");
-  });
+  }();
   if (!made) fs::remove_all(draft, error);
   return made;
 }
@@ -140,8 +146,18 @@ SetupResult<void> replace_files(const std::vector<File>& files) {
     if (outcome && ::rename(draft.c_str(), target.c_str()) != 0)
       outcome = cannot_write(target, errno, "correct that, and repeat the command");
     if (!outcome) ::unlink(draft.c_str());
+    sync_folder_of(target);
   }
   return outcome;
+}
+
+SetupResult<void> remove_files(const std::vector<fs::path>& paths) {
+  for (const fs::path& path : paths) {
+    if (::unlink(path.c_str()) != 0 && errno != ENOENT)
+      return cannot_write(path, errno, "correct that, and repeat the command");
+    sync_folder_of(path);
+  }
+  return {};
 }
 
 }  // namespace holdfast::tools

@@ -3,7 +3,6 @@
 // Writes configurations, certificates and keys so that a failure loses nothing.
 
 #include <filesystem>
-#include <functional>
 #include <string>
 #include <vector>
 
@@ -15,11 +14,10 @@
 namespace holdfast::tools {
 
 struct SetupError {
-  // The text says what is wrong, and what to do.
+  // The text says what is wrong, and what to do.  It is empty if that has been printed already.
   std::string text;
   real::ExitCode code = real::ExitCode::kUsage;
-  // The steps for the part that has succeeded, if any.
-  std::string steps = {};
+};
 };
 
 template <typename T>
@@ -27,6 +25,9 @@ using SetupResult = tl::expected<T, SetupError>;
 
 // An error with the exit code for bad usage.
 tl::unexpected<SetupError> bad_usage(std::string text);
+
+// An error with the exit code for a refusal.
+tl::unexpected<SetupError> refusal(std::string text);
 
 struct File {
   std::filesystem::path path;
@@ -60,14 +61,12 @@ SetupResult<std::string> read_setup_file(const std::filesystem::path& path);
 SetupResult<void> create_folder(const std::filesystem::path& folder,
                                 const std::vector<File>& files);
 
-// The same, with the files that `fill` returns.  `fill` may itself write into the folder that it
-// gets.
-using FillFolder = std::function<SetupResult<std::vector<File>>(const std::filesystem::path&)>;
-SetupResult<void> create_folder(const std::filesystem::path& folder, const FillFolder& fill);
-
-// Writes files in their order.  Those that exist keep their owners and permissions.  All new texts
-// are on the disk before the first file is replaced, and each file is always either the old or the
-// new one.
+// Writes files durably, in their order.  Those that exist keep their owners and permissions, except
+// that others lose theirs to a secret one.  All new texts are on the disk before the first file is
+// replaced, and each file is always either the old or the new one.
 SetupResult<void> replace_files(const std::vector<File>& files);
+
+// Removes files durably, in their order, if they exist.
+SetupResult<void> remove_files(const std::vector<std::filesystem::path>& paths);
 
 }  // namespace holdfast::tools

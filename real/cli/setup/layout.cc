@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <filesystem>
+#include <map>
 #include <span>
 #include <string_view>
 #include <utility>
@@ -12,8 +13,8 @@
 
 #include "real/cli/setup/authority.h"
 #include "real/cli/setup/cluster_folder.h"
+#include "real/cli/setup/config_text.h"
 #include "real/cli/setup/names.h"
-#include "real/cli/setup/steps.h"
 #include "real/cli/setup/table.h"
 #include "real/config/config.h"
 #include "real/wire/os_random.h"
@@ -82,6 +83,8 @@ std::string problem_of(const NewClusterArguments& arguments) {
     return fmt::format("{} hosts are too many; 3 or 5 are usual", arguments.hosts.size());
   for (const std::string& host : arguments.hosts) {
     if (std::string problem = problem_of_host(host); !problem.empty()) return problem;
+    if (std::string problem = problem_of_program(arguments.program, host); !problem.empty())
+      return problem;
   }
   for (const std::string& name : arguments.further_names) {
     if (const std::string problem = problem_of_further_name(name); !problem.empty())
@@ -142,59 +145,77 @@ class Layout {
             .grpc = arguments_.grpc_port != 0 ? at(host, arguments_.grpc_port) : ""};
   }
 
-  // The administrator's client comes first.
-  std::vector<std::pair<fs::path, std::string>> folders_and_names_of_clients() const {
-    std::vector<std::pair<fs::path, std::string>> all{{"client", name_ + " client"}};
-    for (const std::string& client : arguments_.clients)
-      all.emplace_back("client-" + name_in(client), name_in(client));
-    return all;
-  }
-
-  std::vector<File> configurations() const {
-    std::vector<File> files;
-    for (const auto& [folder, client] : folders_and_names_of_clients())
-      files.push_back({folder / (name_ + "-client.toml"), client_text()});
-    for (std::size_t i = 0; i < members(); ++i) {
-      files.push_back({folder_of(i) / (stem_of(i) + ".toml"), member_text(i)});
-    }
-    return files;
-  }
-
-  // Members and clients have different authorities, so that no client can pass for a member.
-  tl::expected<std::vector<File>, std::string> certificates() const {
-    const auto of_members = Authority::create(name_ + " members");
-    const auto of_clients = Authority::create(name_ + " clients");
-    if (!of_members || !of_clients)
-      return tl::unexpected(of_members ? of_clients.error() : of_members.error());
-    std::vector<File> files;
-    std::string problem;
-    const auto add = [&](const fs::path& stem, const auto& made, bool with_key) {
-      if (!made) return void(problem = made.error());
-      files.push_back({stem.string() + ".pem", made->certificate});
-      if (with_key) files.push_back({stem.string() + ".key", made->key, true});
+  SetupResult<std::vector<File>> files() {
+    if (auto made = add_authorities(); !made) return tl::unexpected(made.error());
+    SetupResult<void> done;
+    const auto add_client = [&](const fs::path& folder, const std::string& client) {
+      if (done) done = add(folder / (name_ + "-client.toml"), client_text(), client, {});
     };
-    add("authorities/members", of_members->own(), true);
-    add("authorities/clients", of_clients->own(), true);
-    for (const auto& [folder, client] : folders_and_names_of_clients()) {
-      add(folder / (name_ + "-members"), of_members->own(), false);
-      add(folder / (name_ + "-client"), of_clients->sign(client), true);
-    }
-    for (std::size_t i = 0; i < members(); ++i) {
-      const fs::path folder = folder_of(i);
-      const std::string member = fmt::format("{} member {}", name_, i + 1);
-      add(folder / (name_ + "-members"), of_members->own(), false);
-      add(folder / (name_ + "-clients"), of_clients->own(), false);
+    for (std::size_t i = 0; done && i < members(); ++i) {
       std::vector<std::string> hosts = arguments_.further_names;
       hosts.insert(hosts.begin(), arguments_.hosts[i]);
-      add(folder / stem_of(i), of_members->sign(member, hosts), true);
+      const std::string member = fmt::format("{} member {}", name_, i + 1);
+      done = add(folder_of(i) / (stem_of(i) + ".toml"), member_text(i), member, hosts);
+      if (!arguments_.program.empty())
+        files_.push_back(program_file(folder_of(i), arguments_.program));
     }
-    if (const auto& names = arguments_.further_names; !names.empty())
-      files.push_back({kFurtherNamesFile, fmt::format("{}\n", fmt::join(names, "\n"))});
-    if (!problem.empty()) return tl::unexpected(problem);
-    return files;
+    add_client("client", name_ + " client");
+    for (const std::string& client : arguments_.clients)
+      add_client("client-" + name_in(client), name_in(client));
+    Pending pending;
+    pending.first_start = true;
+    files_.push_back({Pending::kFile, pending.text()});
+    return done.map([this] { return files_; });
+  }
+
+  std::string data_of(std::size_t i) const {
+    // Members at different loopback addresses share a machine, and so need different directories.
+    return fs::path(arguments_.data) /
+           (is_local() && members() > 1 ? fmt::format("{}-{}", name_, i + 1) : stem_of(i));
   }
 
  private:
+  // Members and clients have different authorities, so that no client can pass for a member.
+  SetupResult<void> add_authorities() {
+    if (!arguments_.tls) return {};
+    for (const std::string kind : {"members", "clients"}) {
+      const auto made = Authority::create(name_ + " " + kind);
+      const auto own = made.and_then([](const Authority& one) { return one.own(); });
+      if (!own) return bad_usage(own.error());
+      authorities_.emplace(kind, *made);
+      trusted_[kind] = own->certificate;
+      files_.push_back({"authorities/" + kind + ".pem", own->certificate});
+      files_.push_back({"authorities/" + kind + ".key", own->key, true});
+    }
+    if (const auto& names = arguments_.further_names; !names.empty())
+      files_.push_back({kFurtherNamesFile, fmt::format("{}\n", fmt::join(names, "\n"))});
+    return {};
+  }
+
+  // Adds the files of one holder.  `hosts` is empty for a client.
+  SetupResult<void> add(const fs::path& path,
+                        const std::string& text,
+                        const std::string& common_name,
+                        const std::vector<std::string>& hosts) {
+    const auto config = real::parse_config(text, path);
+    if (!config)
+      return bad_usage("these hosts do not form a valid cluster: " + config.error().front().text);
+    PemTexts pems;
+    if (arguments_.tls) {
+      const auto made =
+          authorities_.at(hosts.empty() ? "clients" : "members").sign(common_name, hosts);
+      if (!made) return bad_usage(made.error());
+      pems["certificate"] = made->certificate;
+      pems["key"] = made->key;
+      pems["authority"] = trusted_["members"];
+      if (!hosts.empty()) pems["client_authority"] = trusted_["clients"];
+    }
+    const PemForm form = arguments_.pem_files ? PemForm::kBeside : PemForm::kInside;
+    return files_of_holder(ConfigText(*config), path, pems, form).map([this](const auto& own) {
+      files_.insert(files_.end(), own.begin(), own.end());
+    });
+  }
+
   std::string cluster_text() const {
     return fmt::format("[cluster]\nid = {}  # never changes\nname = \"{}\"\n", id_, name_);
   }
@@ -215,12 +236,9 @@ class Layout {
     return text;
   }
 
-  std::string tls_text(const std::string& stem) const {
-    if (!arguments_.tls) return "";
-    return fmt::format(
-        "\n[tls]\ncertificate = \"{0}.pem\"\nkey = \"{0}.key\"\nauthority = \"{1}-members.pem\"\n",
-        stem,
-        name_);
+  // add() fills in the values.
+  std::string tls_text() const {
+    return arguments_.tls ? "\n[tls]\ncertificate = 'a'\nkey = 'b'\nauthority = 'c'\n" : "";
   }
 
   std::string roles_text() const {
@@ -238,19 +256,12 @@ class Layout {
     return text;
   }
 
-  std::string client_text() const {
-    return cluster_text() + tls_text(name_ + "-client") + members_text();
-  }
+  std::string client_text() const { return cluster_text() + tls_text() + members_text(); }
 
   std::string member_text(std::size_t i) const {
-    // Members at different loopback addresses share a machine, and so need different directories.
-    const std::string directory =
-        is_local() && members() > 1 ? fmt::format("{}-{}", name_, i + 1) : stem_of(i);
-    const std::string data = (fs::path(arguments_.data) / directory).string();
     return cluster_text() +
-           fmt::format("\n[member]\nid = {}\ndata_directory = \"{}\"\n", i + 1, data) +
-           tls_text(stem_of(i)) +
-           (arguments_.tls ? "client_authority = \"" + name_ + "-clients.pem\"\n" : "") +
+           fmt::format("\n[member]\nid = {}\ndata_directory = \"{}\"\n", i + 1, data_of(i)) +
+           tls_text() + (arguments_.tls ? "client_authority = 'd'\n" : "") +
            (arguments_.clear_text
                 ? "\n[tls]\nmode = \"off\"  # anyone who reaches a port may use it\n"
                 : "") +
@@ -260,6 +271,10 @@ class Layout {
   const NewClusterArguments& arguments_;
   const std::string& name_;
   const std::uint64_t id_;
+  // The keys of both maps are "members" and "clients".
+  std::map<std::string, Authority> authorities_;
+  std::map<std::string, std::string> trusted_;
+  std::vector<File> files_;
 };
 
 std::string address_table(const Layout& layout) {
@@ -273,42 +288,12 @@ std::string address_table(const Layout& layout) {
   return aligned_rows(rows);
 }
 
-std::string founding_steps(const NewClusterArguments& arguments,
-                           const Layout& layout,
-                           const fs::path& folder,
-                           const std::vector<MachineSteps>& members) {
-  std::string inits;
-  std::string starts;
-  for (const MachineSteps& member : members) {
-    inits += member.initialise();
-    starts += member.start_prepared();
-  }
-  if (!layout.is_local()) {
-    return fmt::format(
-        "With the package installed on each host:\n\n{}\nThen start them:\n\n{}", inits, starts);
-  }
-  return fmt::format(
-      "On this machine, as a user who may write to {}:\n\n"
-      "  mkdir -p {}\n{}{}  export HOLDFAST_CONFIG={}\n",
-      arguments.data,
-      for_shell(arguments.data),
-      inits,
-      starts,
-      for_shell(folder / "client"));
-}
-
-std::string steps_of(const NewClusterArguments& arguments,
-                     const Layout& layout,
-                     const fs::path& folder,
-                     const std::vector<MachineSteps>& members) {
+std::string summary_of_cluster(const NewClusterArguments& arguments,
+                               const Layout& layout,
+                               const fs::path& folder) {
   std::string text = fmt::format(
       "The files of {} are in {}.\n\n{}\n", arguments.name, folder.string(), address_table(layout));
-  text += founding_steps(arguments, layout, folder, members);
-  text += fmt::format("\nIf a step fails, run all steps again. Then run `holdfast status`{}.\n",
-                      layout.is_local() ? "" : " on any of them");
-  text += fmt::format("{} need {}.\n",
-                      arguments.clients.empty() ? "Other clients" : "Administrators elsewhere",
-                      (folder / "client").string());
+  text += fmt::format("Your own client is {}.\n", (folder / "client").string());
   for (const std::string& client : arguments.clients) {
     text += fmt::format("The client {} needs {}.\n",
                         name_in(client),
@@ -316,61 +301,43 @@ std::string steps_of(const NewClusterArguments& arguments,
   }
   if (arguments.tls) {
     text += fmt::format(
-        "The certificates expire in {} days. Keep {} in a safe place: it signs new ones.\n",
+        "The certificates expire in {} days. Keep {} in a safe place: it has all keys.\n",
         Authority::kSignedDays,
-        (folder / "authorities").string());
+        folder.string());
   }
   if (layout.members() % 2 == 0) {
     text += fmt::format("Note: {} members survive no more failures than {}.\n",
                         layout.members(),
                         layout.members() - 1);
   }
-  return text;
+  if (!layout.is_local()) text += "Each host needs the package, and your login by ssh with sudo.\n";
+  return text + fmt::format("\nNext: holdfast apply {}\n", for_shell(folder));
 }
 
 }  // namespace
 
 SetupResult<std::string> write_new_cluster(NewClusterArguments arguments) {
   std::ranges::transform(arguments.hosts, arguments.hosts.begin(), short_host);
+  // Scripts that give --tls expect the PEM files.
+  arguments.pem_files |= arguments.tls;
   arguments.tls |=
-      !arguments.clear_text && (!arguments.clients.empty() || !arguments.further_names.empty() ||
-                                !std::ranges::all_of(arguments.hosts, is_this_machine));
+      !arguments.clear_text &&
+      (arguments.pem_files || !arguments.clients.empty() || !arguments.further_names.empty() ||
+       !std::ranges::all_of(arguments.hosts, is_this_machine));
   if (const std::string problem = problem_of(arguments); !problem.empty())
     return bad_usage(problem);
-  const Layout layout(arguments);
-  std::vector<File> files = layout.configurations();
+  Layout layout(arguments);
   const fs::path folder = arguments.output.empty() ? arguments.name : arguments.output;
-  std::vector<MachineSteps> members;
-  for (const File& file : files) {
-    const auto config = real::parse_config(file.text, file.path.string());
-    if (!config)
-      return bad_usage("these hosts do not form a valid cluster: " + config.error().front().text);
-    if (layout.is_local() && config->self && lies_in(folder, config->self->data_directory)) {
-      return bad_usage(
-          fmt::format("the files would be in the data directory {}, which must be empty; choose "
-                      "another --data or --output",
-                      config->self->data_directory));
-    }
-    if (!config->self) continue;
-    members.emplace_back(folder / file.path,
-                         config->cluster,
-                         *config->self,
-                         config->tls ? config->tls->pems.key.path() : "");
+  for (std::size_t i = 0; layout.is_local() && i < layout.members(); ++i) {
+    if (!lies_in(folder, layout.data_of(i))) continue;
+    return bad_usage(
+        fmt::format("the files would be in the data directory {}, which must be empty; choose "
+                    "another --data or --output",
+                    layout.data_of(i)));
   }
-  for (std::size_t i = 0; i < layout.members(); ++i)
-    files.push_back(mark_to_prepare(Layout::folder_of(i)));
-  if (arguments.tls) {
-    const auto certificates = layout.certificates();
-    if (!certificates) return bad_usage(certificates.error());
-    files.insert(files.end(), certificates->begin(), certificates->end());
-  }
-  // The steps are kept, because this command cannot be repeated to print them again.
-  const std::string steps = steps_of(arguments, layout, folder, members);
-  files.push_back({".steps", steps});
-  auto made = create_folder(folder, files);
-  if (std::error_code ignored; !made && fs::exists(folder / ".steps", ignored))
-    made.error().text += " (its steps are in " + (folder / ".steps").string() + ")";
-  return made.map([&] { return steps; });
+  return layout.files()
+      .and_then([&](const std::vector<File>& files) { return create_folder(folder, files); })
+      .map([&] { return summary_of_cluster(arguments, layout, folder); });
 }
 
 }  // namespace holdfast::tools

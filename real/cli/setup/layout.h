@@ -23,6 +23,10 @@ struct NewClusterArguments {
   bool tls = false;
   bool clear_text = false;
   bool public_http = false;
+  // Write the certificates beside the configurations, and not into them.
+  bool pem_files = false;
+  // The path of a service's program on the machines, or empty for a plain log.
+  std::string program;
   // NAME:ROLE,ROLE
   std::vector<std::string> clients;
   // Each member's certificate has these names besides its host.
@@ -33,7 +37,7 @@ struct NewClusterArguments {
   unsigned first_http_port() const { return http_port != 0 ? http_port : port + 200; }
 };
 
-// Returns the steps that start the cluster.
+// Returns the text for the operator, which ends with the next command.
 SetupResult<std::string> write_new_cluster(NewClusterArguments arguments);
 
 }  // namespace holdfast::tools

@@ -68,6 +68,15 @@ std::string problem_of_host(const std::string& host) {
   return "";
 }
 
+std::string problem_of_program(const std::string& program, const std::string& host) {
+  // The path goes into a unit of systemd, which has its own rules for special characters.
+  if (program.empty() || is_this_machine(host) ||
+      (program.starts_with('/') && consists_of(program, "_-./")))
+    return "";
+  return "--program: for another machine, give an absolute path without spaces or special "
+         "characters";
+}
+
 std::string problem_of_further_name(const std::string& name) {
   if (name.starts_with("*.") ? consists_of(name.substr(2), "_-.") : problem_of_host(name).empty())
     return "";

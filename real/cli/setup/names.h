@@ -17,6 +17,9 @@ std::string for_shell(const std::string& path);
 
 std::string problem_of_host(const std::string& host);
 
+// `program` is the path of a service's program on `host`, or empty.
+std::string problem_of_program(const std::string& program, const std::string& host);
+
 // A further name in a certificate is a host, or *. and a domain.
 std::string problem_of_further_name(const std::string& name);
 

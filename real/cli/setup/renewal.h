@@ -18,14 +18,10 @@ struct RenewalArguments {
   // Issue the certificates as for new holders, with their present keys or with new ones.
   bool reissues = false;
   bool new_key = false;
-  // The round of a change of the authorities, or 0.
-  int round = 0;
-  // The round goes on although a machine does not say whether it has the round before.
-  bool cuts_off_silent = false;
 };
 
-// Returns the steps that put the certificates in use.
-SetupResult<std::string> renew_certificates(const ClusterFolder& folder,
+// Returns the text for the operator.  Replaced keys go into pending.toml, to be revoked.
+SetupResult<std::string> renew_certificates(ClusterFolder& folder,
                                             const RenewalArguments& arguments);
 
 // Returns the host that a machine's certificate should name: the one that gRPC clients call.

@@ -2,15 +2,11 @@
 
 import pytest
 
-from test_repeated_steps import Operator
+from applied import NOTHING, ONE_FILE, applied_site  # noqa: F401
 
 CURVE = "-newkey ec -pkeyopt ec_paramgen_curve:P-256"
-ROUND = "holdfast renew-certificates t --change-authority"
-
-
-@pytest.fixture
-def local(shell):
-    return Operator(shell, "127.0.0.1")
+CHANGE = "holdfast renew-certificates t --change-authority --yes"
+SKIP_ALL = "--skip member1 --skip member2 --skip member3"
 
 
 def own_authority(kind, flags, name="own"):
@@ -19,29 +15,28 @@ def own_authority(kind, flags, name="own"):
             f"-keyout t/authorities/{kind}.key 2>/dev/null")
 
 
-def test_further_names_stay_in_the_certificates(local):
+def test_further_names_stay_in_the_certificates(site):
     def names_of(member):
-        return local.must(f"openssl x509 -noout -ext subjectAltName -in t/{member}/t-?.pem")
+        return site.must(f"openssl x509 -noout -ext subjectAltName -in t/{member}/t-?.pem")
 
-    local.new_cluster("--tls --also-name '*.t.example' --also-name 192.0.2.9")
+    site.running("--tls --also-name '*.t.example' --also-name 192.0.2.9")
     for command in ("new-member t 127.0.0.1", "renew-certificates t",
                     "renew-certificates t member1 --reissue",
                     "renew-certificates t member4 --new-key",
-                    "renew-certificates t --change-authority 1",
-                    "renew-certificates t --change-authority 2 --yes"):
-        local.must(f"holdfast {command}")
+                    "apply t --yes", *2 * [CHANGE.removeprefix("holdfast ")]):
+        site.must(f"holdfast {command}")
         for member in ("member1", "member4"):
             assert "IP Address:127.0.0.1, DNS:*.t.example, IP Address:192.0.2.9" in names_of(member)
     for name in ("", "a,DNS:b", "*", "a.*.b"):
-        local.fails(f"holdfast new-cluster --tls --also-name '{name}' 127.0.0.1", 2, "--also-name")
+        site.fails(f"holdfast new-cluster --tls --also-name '{name}' 127.0.0.1", 2, "--also-name")
 
 
-def test_addresses_are_written_in_their_short_form(local):
-    local.must("holdfast new-cluster --name t --tls --data $PWD --port 1001 0:0:0:0:0:0:0:1 ::1")
-    local.must("holdfast new-member t 0::1")
-    local.must("grep -h ^address t/member3/*.toml | sort",
-               "".join(f'address = "[::1]:{port}"\n' for port in (1001, 1002, 1003)))
-    local.fails("holdfast new-cluster --tls 0:0::0", 2, "cannot be called")
+def test_addresses_are_written_in_their_short_form(site):
+    site.must("holdfast new-cluster --name t --tls --data $PWD --port 1001 0:0:0:0:0:0:0:1 ::1")
+    site.must("holdfast new-member t 0::1")
+    site.must("grep -h ^address t/member3/*.toml | sort",
+              "".join(f'address = "[::1]:{port}"\n' for port in (1001, 1002, 1003)))
+    site.fails("holdfast new-cluster --tls 0:0::0", 2, "cannot be called")
 
 
 @pytest.mark.parametrize("kind, flags, name", [
@@ -53,29 +48,36 @@ def test_addresses_are_written_in_their_short_form(local):
     ("clients", "-newkey rsa:1024", "own"),
     ("clients", CURVE, "t clients"),
 ], ids=["for_servers", "for_clients", "no_authority", "other_hosts", "ed25519", "weak", "twin"])
-def test_round_1_refuses_an_unfit_authority(local, kind, flags, name):
-    local.new_cluster("--tls")
-    before = local.contents("t/[mc]*/*")
-    local.must(own_authority(f"{kind}-new", flags, name))
-    local.fails(f"{ROUND} 1", 2, f"{kind}-new.pem is no fit authority")
-    assert local.contents("t/[mc]*/*") == before
-    local.must(f"{own_authority(f'{kind}-new', CURVE)} && {ROUND} 1")
+def test_a_change_refuses_an_unfit_authority(site, kind, flags, name):
+    site.write("--tls")
+    site.must("rm t/pending.toml")
+    holders = "cat t/[mc]*/* | sha256sum"
+    before = site.must(holders)
+    site.must(own_authority(f"{kind}-new", flags, name))
+    site.fails(f"{CHANGE} {SKIP_ALL}", 2, f"{kind}-new.pem is no fit authority")
+    site.must(holders, before)
+    site.must(f"{own_authority(f'{kind}-new', CURVE)} && {CHANGE} {SKIP_ALL}")
 
 
-def test_doctor_verifies_the_certificates_of_clients(local):
-    local.running("--tls")
-    local.must(own_authority("clients", f"{CURVE} -addext extendedKeyUsage=serverAuth"))
-    local.must("holdfast renew-certificates t client --reissue")
-    local.must("for m in t/member?; do cp t/authorities/clients.pem $m/t-clients.pem; done")
-    local.fails("holdfast doctor t", 13, "the machines refuse the certificate of client")
+def test_apply_verifies_the_certificates_of_clients(site):
+    site.write("--tls")
+    site.must(own_authority("clients", f"{CURVE} -addext extendedKeyUsage=serverAuth"))
+    site.must("holdfast renew-certificates t client --reissue")
+    site.must("for m in t/member?; do cp t/authorities/clients.pem $m/t-clients.pem; done")
+    site.must("holdfast apply t --dry-run", "...the machines refuse the certificate of client...")
 
 
-def test_a_round_waits_for_a_silent_member(local):
-    local.running("--tls")
-    local.stop("t-3")
-    local.paste(local.steps(f"{ROUND} 1"))
-    local.until("! holdfast doctor t | grep 'uses other certificates'")
-    before = local.contents("t/*/*.pem")
-    local.fails(f"{ROUND} 2", 6, "member3 does not say whether it has round 1")
-    assert local.contents("t/*/*.pem") == before
-    local.must(f"{ROUND} 2 --yes", "Round 2 of 3...")
+@pytest.mark.parametrize("flags", ["", "--authorities"])
+def test_renewal(site, flags):
+    site.running(ONE_FILE)
+    site.must("cp -r t/client-shop old")
+    files, processes = site.snapshot(), site.processes()
+    site.must(f"holdfast renew-certificates t {flags}", "...t/client-shop...Next: holdfast apply t")
+    assert all(text != files[file] for file, text in site.snapshot().items()
+               if file.suffix == ".toml")
+    with site.writer("old"):
+        site.apply(shown="...give member1 ...without a restart (certificates)...")
+    site.apply(shown=NOTHING)
+    assert site.processes() == processes
+    site.must("holdfast read --config old && stat -c %a t/*/*.toml | uniq", "...\n600")
+    site.has_all()

@@ -7,9 +7,9 @@ import ssl
 import grpc
 import pytest
 
+from applied import applied_site  # noqa: F401
 from files_test import WAIT
 from secured import error_after_handshake
-from test_repeated_steps import Operator
 
 TAIL, CHECK, WATCH = ("/holdfast.v1.Log/Tail", "/grpc.health.v1.Health/Check",
                       "/grpc.health.v1.Health/Watch")
@@ -18,10 +18,9 @@ SERVING = b"\x08\x01"
 
 
 @pytest.fixture
-def local(shell):
-    operator = Operator(shell, "127.0.0.1")
-    operator.running("--tls")
-    return operator
+def local(site):
+    site.running("--tls")
+    return site
 
 
 def files_of(operator, holder):
@@ -42,8 +41,8 @@ def is_admitted(operator, holder, port):
 
 
 def test_removed_member(local):
-    local.script(local.steps("holdfast new-member t 127.0.0.1"))
-    local.script(local.steps("holdfast new-listener t 127.0.0.1"))
+    local.must("holdfast new-member t 127.0.0.1 && holdfast new-listener t 127.0.0.1")
+    local.apply()
     local.fails("holdfast revoke t/member3", 6, "member 3 runs with that key")
     local.must(f"holdfast member remove 3 --keep-key {WAIT}")
     local.must("holdfast tail --from 1 --config t/member3 --member 1 >seen 2>&1 & reader=$!")
@@ -77,10 +76,10 @@ def test_removed_member(local):
     local.until(f"holdfast read --local --at {local.address(103)} | grep secret")
 
 
-def test_grpc(shell):
-    local = Operator(shell, "127.0.0.1")
+def test_grpc(site):
+    local = site
     local.running(f"--tls --grpc-port {local.port + 204}")
-    local.script(local.steps("holdfast new-client t audit:read"))
+    local.must("holdfast new-client t audit:read --pem-files")
     local.catch_up()
     credentials = grpc.ssl_channel_credentials(
         *(file.read_bytes() for file in files_of(local, "client-audit")))
@@ -119,22 +118,8 @@ def test_mistakes(local):
     keys = " ".join(f"{n:064X}" for n in range(257))
     local.fails(f"holdfast revoke {keys}", 6, "at most 256 revocations")
     assert json.loads(local.must("holdfast revoke --json"))["revoked"] == []
-    local.script(local.steps("holdfast new-client t shop:append"))
+    local.must("holdfast new-client t shop:append")
     local.fails("holdfast revoke --config t/client-shop t/member1", 6, "lacks the role administer")
-
-
-def test_a_restore_keeps_revocations_that_its_backup_lacks(local):
-    local.must("holdfast new-client t one:read && holdfast new-client t two:read")
-    local.must("holdfast revoke t/client-one && holdfast backup --output b")
-    local.must("holdfast revoke t/client-two")
-    local.must("holdfast new-listener t 127.0.0.1 && holdfast revoke t/listener1")
-    prepare = "holdfast prepare-restore t --input b --output r"
-    local.fails(prepare, 2, "listener1 is revoked")
-    local.must(f"rm -r t/listener1 && {prepare} && holdfast restore r")
-    for name in ("one", "two"):
-        # The restore leaves these clients out, so they get the new id by hand.
-        local.must(f"""sed -i "2s/.*/$(sed -n 2p r/client/*.toml)/" t/client-{name}/*.toml""")
-        local.fails(f"holdfast read --config t/client-{name} --deadline 1s", 7, "revoked")
 
 
 def test_reissue(local):
@@ -142,29 +127,27 @@ def test_reissue(local):
     local.must("cp other/member1/t.pem t/member2/t-2.pem && cp t/member1/t-1.pem before")
     said = local.fails("holdfast renew-certificates t", 2, "the other certificates are renewed")
     local.must("! cmp -s before t/member1/t-1.pem")
-    local.script(local.steps(said.split("`")[1]))
+    local.must(said.split("`")[1])
     local.must("openssl verify -x509_strict -verify_ip 127.0.0.1 -CAfile t/authorities/members.pem "
                "t/member2/t-2.pem")
     local.must("cp -r t/member3 stolen")
-    *reload, revoke = local.steps("holdfast renew-certificates t member3 --new-key")
-    local.fails(revoke, 6, "member 3 runs with that key")
-    local.script(reload)
-    local.until(revoke)
+    local.must("holdfast renew-certificates t member3 --new-key")
+    local.apply("--skip member3", "...is not revoked yet, because that machine uses it...")
+    local.apply(shown="...revoked the old key of t member 3...")
     local.must("holdfast catchup")
     local.fails("holdfast read --config stolen --deadline 1s", 7, "revoked")
     local.has_all()
 
 
 def test_a_repeated_new_key_still_revokes_the_first(local):
-    local.script(local.steps("holdfast new-client t shop:read"))
+    local.must("holdfast new-client t shop:read")
     local.must("cp -r t/client-shop stolen")
     for _ in range(2):
-        (revoke,) = local.steps("holdfast renew-certificates t client-shop --new-key")
-    assert "an old one still works" in local.shell.run("holdfast doctor t")[1]
-    local.must(revoke)
+        local.must("holdfast renew-certificates t client-shop --new-key")
+    local.apply(shown="...revoke the old key of shop...")
     local.catch_up()
     local.fails("holdfast read --config stolen --deadline 1s", 7, "revoked")
-    assert "an old one" not in local.must("holdfast doctor t")
+    local.apply(shown="Nothing to do...")
     local.must("holdfast read --config t/client-shop")
 
 
@@ -173,11 +156,3 @@ def test_the_wrong_folder_is_noticed(local):
     local.fails("holdfast revoke other/client", 2, "is of another cluster")
     local.stop("t-3")
     local.must(f"holdfast revoke t/member3 {WAIT} 2>&1", "...the address of member 3...Revoked:...")
-
-
-def test_a_restore_keeps_the_present_roles(local):
-    local.must("holdfast backup --output b")
-    local.script(local.steps("holdfast new-client t shop:append"))
-    local.must("holdfast prepare-restore t --input b --output r && holdfast restore r")
-    local.must(f"holdfast append x --config r/client-shop {WAIT}")
-    local.fails("holdfast read --config r/client-shop", 6, "lacks the role read")

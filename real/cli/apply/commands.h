@@ -1,7 +1,7 @@
 #pragma once
 
-// The command `holdfast new-cluster`, which writes the configuration files, and optionally the
-// certificates, for all members of a new cluster; and the commands that work on its folder later.
+// The command `holdfast new-cluster`, which writes a cluster's folder, and the commands that work
+// on that folder.
 
 #include <functional>
 
