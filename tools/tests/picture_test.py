@@ -199,7 +199,7 @@ def visit_events(page, folder, plan):
         event = page.selected_event()
         check(page.run("return picture.selected") == row, f"a click on row {row} selects it")
         check(f"#{event} accepted" in page.text("#details"), "its details are shown")
-        check(page.run("return location.hash") == f"#event={event}", "the address names it")
+        check(page.run("return location.hash").startswith(f"#event={event}&"), "the address names it")
         compare_states(page, states_until(folder, [plan], event))
         check("accepted" in page.text("#position"), "so is what was known of its position")
 

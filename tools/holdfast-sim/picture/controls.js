@@ -69,8 +69,9 @@ class Controls {
     for (const ballot of model.ballots.slice(0, 500)) list.append(element("option", { value: ballot }));
     const field = (id, take) => {
       const input = document.getElementById(id);
+      input.read = () => input.classList.toggle("wrong", !take(input.value.trim()));
       input.addEventListener("input", () => {
-        input.classList.toggle("wrong", !take(input.value.trim()));
+        input.read();
         this.changed();
       });
       return input;
@@ -99,16 +100,31 @@ class Controls {
   }
 
   clear() {
-    const { model, filter } = this.app;
-    model.lanes.forEach((lane) => filter.nodes.add(lane.node));
-    model.kinds.forEach((kind) => filter.groups.add(kind.group));
-    [filter.position, filter.ballot, filter.text] = [null, "", ""];
-    for (const input of this.fields) {
-      input.value = "";
-      input.classList.remove("wrong");
-    }
-    for (const chip of document.querySelectorAll(".chip")) chip.sync();
+    this.setFilter(new URLSearchParams());
     this.changed();
+  }
+
+  // The filter as the address has it; what is not filtered is left out.
+  filterAsLink() {
+    const hidden = (id) => [...document.querySelectorAll(`#${id} .chip:has(input:not(:checked))`)].map((chip) => chip.value).join(",");
+    const [position, ballot, text] = this.fields.map((input) => input.value.trim());
+    return Object.entries({ "hide-machines": hidden("filter-nodes"), "hide-kinds": hidden("filter-groups"), position, ballot, text })
+      .filter(([, value]) => value !== "");
+  }
+
+  setFilter(link) {
+    const { model, filter } = this.app;
+    const keep = (set, values, name) => {
+      const hidden = (link.get(name) ?? "").split(",");
+      for (const value of values) set[hidden.includes(String(value)) ? "delete" : "add"](value);
+    };
+    keep(filter.nodes, model.lanes.map((lane) => lane.node), "hide-machines");
+    keep(filter.groups, model.kinds.map((kind) => kind.group), "hide-kinds");
+    for (const chip of document.querySelectorAll(".chip")) chip.sync();
+    ["position", "ballot", "text"].forEach((name, i) => {
+      this.fields[i].value = link.get(name) ?? "";
+      this.fields[i].read();
+    });
   }
 
   changed() {
@@ -257,7 +273,7 @@ class Controls {
   // --- keys
 
   key(event) {
-    const typing = event.target.closest("input, select, textarea, dialog");
+    const typing = event.target.closest("input:not([type=checkbox]), select, textarea, dialog");
     if (event.key === "Escape" && typing) event.target.blur();
     if (typing || event.ctrlKey || event.metaKey) return;
     const { app } = this;
@@ -292,11 +308,14 @@ class Controls {
       ["Esc", "no cursor"], ["Alt + click on a chip", "only this one"]];
     const ends = [["→", "arrived"], ["✕", "lost"], ["═", "cut off by the link"], ["□", "overflowed the queue"], ["○", "the receiver was down"],
       ["‖ ┄", "held by a frozen link, then released"], ["┈", "dotted: damaged; dashed and dotted: a second copy"]];
-    const bands = [["plain", "VOTING"], ["stripes", "RECOVERING, or opening its directory"], ["dots", "STARTING or EMPTY"], ["bars", "paused"],
+    const { model } = this.app;
+    const bands = !model.runsLog ? [["plain", "up"], ["bars", "paused"], ["a dotted line", "down"]] : [["plain", "VOTING"], ["stripes", "RECOVERING, or opening its directory"], ["dots", "STARTING or EMPTY"], ["bars", "paused"],
       ["a dotted line", "down"], ["a bar above", "coordinates; hollow: is being elected"], ["a line at its foot", "catches up"]];
     const table = (rows, tag) => element("table", {}, ...rows.map(([a, b]) => element("tr", {},
       element("td", {}, element(tag, { textContent: a })), element("td", { textContent: b }))));
-    const signs = element("table", {}, ...Object.entries(GROUPS).map(([group, text]) => {
+    const marks = [["*", "shows the failure; its sign has a red ring"], [">", "led to such a line"], ["+", "a request that concerns the failure"]];
+    const there = Object.entries(GROUPS).filter(([group]) => model.kinds.some((kind) => kind.group === group));
+    const signs = element("table", {}, ...there.map(([group, text]) => {
       const canvas = element("canvas", { width: 18, height: 18 });
       canvas.dataset.group = group;
       canvas.style.width = canvas.style.height = "18px";
@@ -306,7 +325,8 @@ class Controls {
       element("div", {}, element("h2", { textContent: "Keys" }), table(keys, "kbd")),
       element("div", {}, element("h2", { textContent: "Signs" }), signs),
       element("div", {}, element("h2", { textContent: "How frames end" }), table(ends, "span")),
-      element("div", {}, element("h2", { textContent: "Lanes" }), table(bands, "span"))),
+      element("div", {}, element("h2", { textContent: "Lanes" }), table(bands, "span")),
+      element("div", {}, element("h2", { textContent: "Marks in the list" }), table(marks, "span"))),
       element("p", {}, element("button", { type: "button", textContent: "Close", onclick: () => dialog.close() })));
   }
 }

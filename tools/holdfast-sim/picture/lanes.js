@@ -257,7 +257,7 @@ class Lanes {
       const y = isFault && lane.kind === "machine"
         ? lane.middle + LANE_BAND / 2 + 14 + span.depth[lane.index] * SPAN_ROW
         : lane.top + 1 + span.depth[lane.index] * (isFault ? SPAN_ROW : SPAN_ROW + 2);
-      const outcome = span.outcome.split(",")[0];
+      const outcome = span.outcome.split(/[, ]/)[0];
       const ground = isFault ? "fault-ground" : span.last < 0 || outcome === "unknown" ? "operation-unknown"
         : outcome === "ok" ? "operation" : "operation-failed";
       draw.fillStyle = palette[ground];
@@ -398,34 +398,51 @@ class Lanes {
     const { model, view, filter } = this.app;
     const [first, last] = view.range;
     const size = Math.min(3.4 + view.spacing * 0.16, 6.2);
-    const labelled = new Map();
+    const named = [];
     for (let i = first; i < last; ++i) {
       const row = filter.rows[i];
       const y = this.y(row);
       if (y === null) continue;
       const x = view.x(row), group = model.group(row);
       if (group !== "frame" || model.message[row] < 0 || view.spacing > 5) drawSign(this.pen, group, x, y, size);
-      if (model.failureRows.has(row)) this.ring(x, y, size + 4, palette.bad);
       this.drawn.push({ row, x, y });
-      const lane = model.lane[row];
-      if (view.spacing < 5 || lane === 0 || group === "frame" || group === "point" || group === "client") continue;
-      this.label(row, x, lane, labelled);
+      if (view.spacing >= 5 && group !== "frame" && group !== "point") named.push(row);
+    }
+    this.drawLabels(named);
+  }
+
+  // Crashes and the rows that show the failure are labelled first, so that no other label takes their
+  // room.  They also keep their signs at any zoom.
+  drawLabels(others) {
+    const { model, view, filter } = this.app;
+    const marked = [...model.failureRows, ...[...model.marks].filter(([, mark]) => mark === "*").map(([row]) => row)];
+    const crashes = this.layout.flatMap((lane) => filter.byLane[lane.index].get("crash") || []);
+    const isSeen = (row) => filter.visible[row] && this.y(row) !== null && view.x(row) >= view.left && view.x(row) <= view.width;
+    for (const row of new Set(marked.filter(isSeen))) {
+      drawSign(this.pen, model.group(row), view.x(row), this.y(row), 4.5);
+      this.ring(view.x(row), this.y(row), 8.5, palette.bad);
+      if (!this.drawn.some((each) => each.row === row)) this.drawn.push({ row, x: view.x(row), y: this.y(row) });
+    }
+    this.labelled = [];
+    for (const row of [...crashes, ...marked, ...others].filter(isSeen)) {
+      if (model.lanes[model.lane[row]].kind === "machine") this.label(row, view.x(row), model.lane[row]);
     }
   }
 
-  // The name of a row above its lane, if the one before leaves room.
-  label(row, x, lane, labelled) {
+  // The name of a row above its lane, if the others leave room.
+  label(row, x, lane) {
     const { model } = this.app;
     const draw = this.pen;
     const position = model.position[row];
     const about = position < 0 ? "" : model.positionLast[row] > position ? " " + position + "–" + model.positionLast[row] : " " + position;
     const name = model.name(row) === "fault begins" ? model.textOf(row).split(" ")[0] : model.name(row);
-    const text = name.replaceAll("_", " ") + about;
+    const text = (model.marks.get(row) === "*" && model.event[row] >= 0 ? `#${model.event[row]} ` : "") + name + about;
     draw.font = "10.5px system-ui, DejaVu Sans, sans-serif";
-    const from = x - 4;
-    if (from < (labelled.get(lane) ?? -Infinity)) return;
-    labelled.set(lane, from + draw.measureText(text).width + 7);
-    draw.fillStyle = palette.text;
+    const width = draw.measureText(text).width;
+    const from = Math.min(x - 4, this.app.view.width - width - 2), to = from + width + 7;
+    if (this.labelled.some((each) => each.lane === lane && from < each.to && each.from < to)) return;
+    this.labelled.push({ lane, from, to, text });
+    draw.fillStyle = model.group(row) === "crash" || model.marks.get(row) === "*" ? palette.bad : palette.text;
     draw.fillText(text, from, this.byIndex.get(lane).middle - LANE_BAND / 2 - 6);
   }
 
@@ -462,6 +479,7 @@ class Lanes {
       }
     }
     this.drawLandmarks();
+    this.drawLabels([]);
   }
 
   countBuckets() {
@@ -496,7 +514,7 @@ class Lanes {
     for (const lane of this.layout) {
       if (lane.kind !== "machine") continue;
       let free = -Infinity;
-      for (const group of ["life", "election", "truncation"]) {
+      for (const group of ["life", "election", "truncation", "crash"]) {
         free = -Infinity;
         const rows = filter.byLane[lane.index].get(group) || [];
         for (let i = lowerBound(rows, (row) => view.at(row) >= view.from); i < rows.length; ++i) {

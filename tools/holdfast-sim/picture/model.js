@@ -18,6 +18,19 @@ class Model {
     this.stackSpans();
     this.failures = this.run.failures.map((failure) => ({ ...failure, row: this.rowOfEvent(failure.event, true) }));
     this.failureRows = new Set(this.failures.map((failure) => failure.row).filter((row) => row >= 0));
+    // The rows that the first failure names are marked as in the terminal, also where it shows none.
+    this.namedRows = this.failures.slice(0, 1).flatMap((failure) => this.mentions(failure.text).flatMap((part) => part.rows));
+    for (const row of this.namedRows) this.marks.set(row, "*");
+  }
+
+  // Splits a failure's text into parts.  A part such as "#45" or "call 4" comes with its rows.
+  mentions(text) {
+    return text.split(/(#\d+\b|\bcall \d+\b)/).map((part, i) => {
+      if (i % 2 === 0) return { text: part, rows: [] };
+      const number = Number(/\d+/.exec(part)[0]);
+      const rows = part.startsWith("#") ? [this.rowOfEvent(number, true)] : this.eventRows.filter((row) => this.operation[row] === number);
+      return { text: part, rows: rows.filter((row) => row >= 0) };
+    });
   }
 
   readRows(rows) {
@@ -40,6 +53,7 @@ class Model {
     this.ballot = Int32Array.from(rows.ballot);
     this.message = Int32Array.from(rows.message);
     this.operation = Float64Array.from(rows.operation);
+    this.marks = new Map(rows.marks);
     this.eventRows = [];
     for (let row = 0; row < this.count; ++row) if (this.event[row] >= 0) this.eventRows.push(row);
   }
@@ -62,8 +76,14 @@ class Model {
     }
   }
 
-  // The machine of the clients is not a member, and a user's protocol has only nodes.
-  machineName(node) { return (node <= this.run.members ? "member " : "node ") + node; }
+  get runsLog() { return this.run.members > 0; }
+
+  machineName(node) { return this.run.machines[node - 1] + " " + node; }
+
+  // The log has clients of its own.  Other subjects get their calls at a node, or from a client's machine.
+  nameOfCalls(node) {
+    return (this.runsLog ? "client " : this.run.machines[node - 1] === "client" ? "calls by " : "calls at ") + node;
+  }
 
   // The network, then the machines, then the clients that did something.
   addLanes() {
@@ -76,7 +96,7 @@ class Model {
     const laneOfClient = new Map();
     for (const node of [...clients].sort((a, b) => a - b)) {
       laneOfClient.set(node, this.lanes.length);
-      this.lanes.push({ kind: "client", node, name: "client " + node, note: "" });
+      this.lanes.push({ kind: "client", node, name: this.nameOfCalls(node), note: "" });
     }
     this.lane = new Uint8Array(this.count);
     for (let row = 0; row < this.count; ++row) {
@@ -126,6 +146,7 @@ class Model {
   who(row) {
     const m = this.message[row];
     if (m >= 0) return this.messages.from[m] + ">" + this.messages.to[m];
+    if (this.peer[row] > 0) return this.node[row] + ">" + this.peer[row];
     return this.node[row] === 0 ? "-" : String(this.node[row]);
   }
 
@@ -172,9 +193,12 @@ class Filter {
     const kinds = model.kinds.map((kind) => this.groups.has(kind.group));
     const nodes = new Uint8Array(256).map((_, node) => (this.nodes.has(node) ? 1 : 0));
     const ballot = this.ballot === "" ? null : model.ballots.indexOf(this.ballot);
-    const wanted = this.text.toLowerCase();
-    const texts = wanted === "" ? null : model.texts.map((text) => text.toLowerCase().includes(wanted));
-    const names = model.kinds.map((kind) => wanted !== "" && kind.name.includes(wanted));
+    // A space finds an underscore too, and "#45" finds that event.
+    const plain = (text) => text.toLowerCase().replaceAll("_", " ");
+    const wanted = plain(this.text);
+    const event = /^#\d+$/.test(wanted) ? Number(wanted.slice(1)) : null;
+    const texts = wanted === "" ? null : model.texts.map((text) => plain(text).includes(wanted));
+    const names = model.kinds.map((kind) => wanted !== "" && plain(kind.name).includes(wanted));
     // rank[row]: how many rows before it are shown.
     this.rank = new Uint32Array(model.count + 1);
     this.visible = new Uint8Array(model.count);
@@ -184,7 +208,7 @@ class Filter {
       const shown = kinds[model.kind[row]] && nodes[model.node[row]] &&
         (this.position === null || model.concerns(row, this.position)) &&
         (ballot === null || model.ballot[row] === ballot) &&
-        (texts === null || texts[model.text[row]] || names[model.kind[row]]);
+        (texts === null || texts[model.text[row]] || names[model.kind[row]] || model.event[row] === event);
       if (!shown) continue;
       this.visible[row] = 1;
       rows.push(row);

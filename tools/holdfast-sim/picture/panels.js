@@ -7,6 +7,22 @@ function element(tag, properties = {}, ...children) {
   return made;
 }
 
+// Gives `parent` these children, but keeps the elements that it has.  A replaced button would lose the
+// focus, and the click that has begun on it.
+function update(parent, ...children) {
+  children.forEach((child, i) => {
+    const old = parent.childNodes[i];
+    if (!old) return parent.append(child);
+    if (old.nodeName !== child.nodeName || child.nodeType === Node.TEXT_NODE) return old.isEqualNode(child) || old.replaceWith(child);
+    for (const name of old.getAttributeNames()) if (!child.hasAttribute(name)) old.removeAttribute(name);
+    for (const { name, value } of child.attributes) old.setAttribute(name, value);
+    old.onclick = child.onclick;
+    if (old.nodeName === "INPUT" && old !== document.activeElement) old.value = child.value;
+    update(old, ...child.childNodes);
+  });
+  while (parent.childNodes.length > children.length) parent.lastChild.remove();
+}
+
 class Panels {
   constructor(app) {
     this.app = app;
@@ -22,6 +38,12 @@ class Panels {
 
   link(text, row, title = "") {
     return element("button", { type: "button", textContent: text, title, disabled: row < 0, onclick: () => this.app.select(row) });
+  }
+
+  // Two buttons that step as the keys do, from where the cursor is when they are pressed.
+  steps(text, row, same) {
+    return [-1, 1].map((direction) => element("button", { type: "button", textContent: direction < 0 ? "◀ " + text : text + " ▶",
+      disabled: this.app.filter.next(row, direction, this.app.sameAs(row, same)) < 0, onclick: () => this.app.step(direction, same) }));
   }
 
   // --- the run
@@ -54,7 +76,8 @@ class Panels {
     const where = failure.node ? ", " + this.app.model.machineName(failure.node) : "";
     return element("span", {}, element("b", { textContent: failure.property }), ` (${failure.kind}) at `,
       this.link("#" + failure.event, failure.row, failure.row < 0 ? "not on this page" : "go there"),
-      ` ${secondsText(failure.time_ns)}${where}: ${failure.text}`);
+      ` ${secondsText(failure.time_ns)}${where}: `,
+      ...this.app.model.mentions(failure.text).map(({ text, rows }) => (rows.length > 0 ? this.link(text, rows[0], "go there") : text)));
   }
 
   drawFailure(first) {
@@ -84,7 +107,7 @@ class Panels {
   drawDetails() {
     const { model, selected } = this.app;
     if (selected < 0) {
-      this.details.replaceChildren(element("p", { className: "quiet",
+      update(this.details, element("p", { className: "quiet",
         textContent: model.count === 0 ? "The picture has no events." : "Click an event, or press → for the first. ? shows keys and signs." }));
       return;
     }
@@ -92,18 +115,19 @@ class Panels {
     const number = model.event[row] >= 0 ? "#" + model.event[row] + " " : "";
     const m = model.message[row];
     const parts = [
-      element("p", { className: "what", textContent: number + model.name(row).replaceAll("_", " ") }),
-      element("p", { textContent: `${lane.node === 0 ? "the world" : lane.name} at ${secondsText(model.time[row])}` }),
+      element("p", { className: "what", textContent: number + model.name(row) }),
+      element("p", { textContent: `${lane.node === 0 ? "the world" : model.runsLog ? lane.name : model.machineName(lane.node)} at ${secondsText(model.time[row])}` }),
       element("p", { className: "mono", textContent: model.textOf(row) }),
     ];
-    if (m >= 0) parts.push(this.messageDetails(m));
+    const more = [];
+    if (m >= 0) more.push(this.messageDetails(m));
     const span = model.operationOf(row);
-    if (model.operation[row] >= 0 && span) parts.push(this.operationDetails(span));
+    if (model.operation[row] >= 0 && span) more.push(this.operationDetails(span));
     for (const failure of model.failures) {
-      if (failure.row === row) parts.push(element("p", {}, element("b", { textContent: "✕ " + failure.property + ": " }), failure.text.split("\n")[0]));
+      if (failure.row === row) more.push(element("p", {}, element("b", { textContent: "✕ " + failure.property + ": " }), failure.text.split("\n")[0]));
     }
-    parts.push(this.neighbours(row));
-    this.details.replaceChildren(...parts);
+    parts.push(element("div", {}, ...more), this.neighbours(row));
+    update(this.details, ...parts);
   }
 
   messageDetails(m) {
@@ -123,13 +147,10 @@ class Panels {
   }
 
   neighbours(row) {
-    const { model, filter } = this.app;
+    const { model } = this.app;
     const links = element("div", { className: "links" });
-    const add = (text, fits) => {
-      links.append(this.link("◀ " + text, filter.next(row, -1, fits)), this.link(text + " ▶", filter.next(row, 1, fits)));
-    };
-    if (model.node[row] > 0) add(model.machineName(model.node[row]), (other) => model.node[other] === model.node[row]);
-    if (this.app.position !== null) add("position " + this.app.position, (other) => model.concerns(other, this.app.position));
+    if (model.node[row] > 0) links.append(...this.steps(model.machineName(model.node[row]), row, "node"));
+    if (this.app.position !== null) links.append(...this.steps("position " + this.app.position, row, "position"));
     return links;
   }
 
@@ -167,15 +188,15 @@ class Panels {
   }
 
   drawPosition() {
-    const { model, states, selected, position, filter } = this.app;
+    const { model, states, selected, position } = this.app;
     const row = selected >= 0 ? selected : model.count - 1;
     if (row < 0) return this.position.replaceChildren();
     const input = element("input", { id: "at-position", value: position ?? "", size: 10, inputMode: "numeric" });
     input.setAttribute("aria-label", "position");
-    input.addEventListener("change", () => this.app.choosePosition(input.value));
+    input.addEventListener("input", () => this.app.choosePosition(input.value));
     const heading = element("h2", {}, "Position ", input);
     if (position === null) {
-      this.position.replaceChildren(heading, element("p", { className: "quiet", textContent: "No event of a position was chosen yet." }));
+      update(this.position, heading, element("p", { className: "quiet", textContent: "No event of a position was chosen yet." }));
       return;
     }
     const table = element("table");
@@ -185,10 +206,9 @@ class Panels {
       table.append(element("tr", {}, element("td", { textContent: node }),
         element("td", { className: "mono" + (now !== before ? " changed" : ""), textContent: now })));
     }
-    const concerns = (other) => model.concerns(other, position);
-    this.position.replaceChildren(heading, table, element("div", { className: "links" },
-      this.link("◀ this position", filter.next(row, -1, concerns)), this.link("this position ▶", filter.next(row, 1, concerns)),
-      element("button", { type: "button", textContent: "only this position", onclick: () => this.app.controls.onlyPosition(position) })));
+    update(this.position, heading, table, element("div", { className: "links" },
+      ...this.steps("this position", row, "position"),
+      element("button", { type: "button", textContent: "only this position", onclick: () => this.app.controls.onlyPosition(this.app.position) })));
   }
 
   // --- the list
@@ -210,8 +230,9 @@ class Panels {
 
   listRow(row, place, selected) {
     const { model } = this.app;
-    const made = element("div", { className: "row" + (row === selected ? " chosen" : "") + (model.failureRows.has(row) ? " bad" : "") },
-      ...[secondsText(model.time[row]), model.who(row), model.name(row), model.event[row] >= 0 ? "#" + model.event[row] : "", model.textOf(row)]
+    const made = element("div", { className: "row" + (row === selected ? " chosen" : "") + (model.failureRows.has(row) ? " bad" : "") +
+      (model.marks.get(row) === "*" ? " marked" : "") },
+      ...[model.marks.get(row) ?? "", secondsText(model.time[row]), model.who(row), model.name(row), model.event[row] >= 0 ? "#" + model.event[row] : "", model.textOf(row)]
         .map((text) => element("span", { textContent: text })));
     made.style.top = place * 20 + "px";
     made.dataset.row = row;

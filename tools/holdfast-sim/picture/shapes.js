@@ -10,8 +10,16 @@ const GROUPS = {
   election: "elections",
   recovery: "recovery and catch-up",
   truncation: "begin moved (truncation)",
-  life: "boots, crashes, wipes, pauses",
-  client: "clients",
+  life: "starts, pauses, roles",
+  crash: "power lost, killed, stopped, wiped",
+  disk: "disk jobs, and changes that a crash undid",
+  evidence: "other lines of the failure's report",
+  observation: "what a process emits for the judges",
+  log: "lines that a process prints",
+  note: "notes of a process",
+  "system call": "system calls",
+  timer: "timers, saves, other inputs",
+  client: "calls and their answers",
   fault: "faults",
   frame: "frames",
   point: "coverage points",
@@ -25,9 +33,9 @@ function readPalette() {
   palette = {};
   patterns = {};
   for (const name of ["ground", "panel", "text", "muted", "line", "strong", "accent", "bad", "bad-ground", "selected",
-    "band-voting", "band-recovering", "band-starting", "band-empty", "band-opening", "pattern", "veil", "reign", "fault",
+    "band-up", "band-voting", "band-recovering", "band-starting", "band-empty", "band-opening", "pattern", "veil", "reign", "fault",
     "fault-ground", "operation", "operation-failed", "operation-unknown", ...Object.keys(GROUPS)]) {
-    palette[name] = style.getPropertyValue("--" + name).trim();
+    palette[name] = style.getPropertyValue("--" + name.replace(" ", "-")).trim();
   }
 }
 
@@ -59,9 +67,12 @@ function drawSign(draw, group, x, y, size) {
   };
   switch (group) {
     case "promise": polygon(draw, x, y, scaled([[0, -1.05], [1, 0.8], [-1, 0.8]])); fillOutlined(); break;
+    case "note":
     case "vote": draw.beginPath(); draw.arc(x, y, s * 0.95, 0, 7); fillOutlined(); break;
+    case "timer":
     case "propose":
       draw.beginPath(); draw.arc(x, y, s * 0.85, 0, 7); draw.fillStyle = palette.ground; draw.fill(); draw.stroke(); break;
+    case "observation":
     case "choose": polygon(draw, x, y, scaled([[0, -1.25], [1.1, 0], [0, 1.25], [-1.1, 0]])); fillOutlined(); break;
     case "learn": draw.beginPath(); draw.rect(x - s * 0.85, y - s * 0.85, s * 1.7, s * 1.7); fillOutlined(); break;
     case "refuse":
@@ -73,6 +84,15 @@ function drawSign(draw, group, x, y, size) {
       draw.beginPath(); draw.moveTo(x + s * 0.7, y - s); draw.lineTo(x - s * 0.5, y - s); draw.lineTo(x - s * 0.5, y + s);
       draw.lineTo(x + s * 0.7, y + s); draw.lineWidth = 2.4; draw.stroke(); break;
     case "life": draw.fillRect(x - s * 0.38, y - s * 1.35, s * 0.76, s * 2.7); break;
+    case "crash":
+      draw.beginPath(); draw.arc(x, y, s * 1.05, -Math.PI * 0.28, Math.PI * 1.28); draw.moveTo(x, y - s * 1.4); draw.lineTo(x, y);
+      draw.lineWidth = 2.2; draw.stroke(); break;
+    case "disk":
+      for (const dy of [-0.5, 0.5]) { draw.beginPath(); draw.ellipse(x, y + dy * s, s, s * 0.5, 0, 0, 7); fillOutlined(); }
+      break;
+    case "evidence": polygon(draw, x, y, scaled([[-0.8, -0.9], [0.9, 0], [-0.8, 0.9], [-0.3, 0]])); fillOutlined(); break;
+    case "log": for (const dy of [-0.75, 0, 0.75]) draw.fillRect(x - s * 0.7, y + dy * s - 0.75, s * (dy > 0 ? 0.8 : 1.4), 1.5); break;
+    case "system call": polygon(draw, x, y, scaled([[0, 0.9], [0.85, -0.7], [-0.85, -0.7]])); fillOutlined(); break;
     case "client":
       draw.beginPath(); draw.rect(x - s * 0.7, y - s * 0.7, s * 1.4, s * 1.4); draw.fillStyle = palette.ground; draw.fill();
       draw.stroke(); break;

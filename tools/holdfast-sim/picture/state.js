@@ -57,4 +57,4 @@ function learnedText(learned) {
 }
 
 // "1.004758s", as the trace prints it.
-function secondsText(ns) { return (ns / 1e9).toFixed(6) + "s"; }
+function secondsText(ns) { return (Math.floor(ns / 1000) / 1e6).toFixed(6) + "s"; }
