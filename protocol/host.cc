@@ -28,9 +28,11 @@ void Host::lost() {
   leading_.reset();
 }
 
-void Host::stop(std::string reason) {
-  node_.fail(
-      {.kind = StoreError::Kind::kIo, .text = "the state machine stopped: " + std::move(reason)});
+void Host::stop(std::string reason, int error_number) {
+  node_.fail({.kind = StoreError::Kind::kIo,
+              .text = std::string(kStopPrefix) + std::move(reason),
+              .error_number = error_number,
+              .cause = StoreError::Cause::kStateMachine});
   // This function must not return, so it sleeps forever.  The node stops when the current event
   // handler ends, and that unwinds this fiber.
   while (true)

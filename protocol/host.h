@@ -71,8 +71,13 @@ class Host {
   }
 
   // Stops the member with the given reason, in the same way as a storage failure does.  A test
-  // reports this as a failure, unless the disk has failed.  Call only from a fiber.
-  [[noreturn]] void stop(std::string reason);
+  // reports this as a failure, unless the disk has failed.  If a system call has failed, pass its
+  // errno (such as FileError::code), so that the operator gets advice for it.  Call only from a
+  // fiber.
+  [[noreturn]] void stop(std::string reason, int error_number = 0);
+
+  // stop() puts these words before the reason.
+  static constexpr std::string_view kStopPrefix = "the state machine stopped: ";
 
   // --- Functions for the code that runs a member.
 

@@ -237,6 +237,9 @@ class Node final : public Process, private ReplicaListener, private StateWatch {
   // ready yet.
   bool is_open() const { return is_ready() || state_ == State::kAsking; }
 
+  // The error that has stopped the node.  It is already set when the tracer is told of the stop.
+  const std::optional<StoreError>& failure() const { return failure_; }
+
   // Turns on state hashing, which is slow and which the model checker needs to compare states.
   // Call before start().  `outside` must hash all state that is outside this node but visible to
   // the application's fibers or to the disk jobs.

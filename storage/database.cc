@@ -81,21 +81,24 @@ std::optional<std::uint64_t> number_in(std::string_view digits) {
   return number;
 }
 
-bool has(std::string_view text, std::string_view part) {
-  return text.find(part) != std::string_view::npos;
-}
-
-StoreError::Kind kind_of(const leveldb::Status& status, std::string_view text) {
-  if (has(text, "No space left on device") || has(text, "Disk quota exceeded")) {
-    return StoreError::Kind::kFull;
-  }
-  if (status.IsCorruption()) return StoreError::Kind::kCorrupt;
-  if (status.IsInvalidArgument() || status.IsNotSupportedError()) return StoreError::Kind::kForeign;
+// Returns the kind and the errno of a failure, without a text.  A leveldb::Status has no room for
+// an errno, and LevelDB hands out copies of it later and on other threads.  So this function has to
+// look for the system's own description of an errno, which status_of() has put into the status.
+StoreError classify(const leveldb::Status& status) {
+  using Kind = StoreError::Kind;
+  const std::string said = status.ToString();
+  const auto has = [&said](const std::string& part) { return said.find(part) != said.npos; };
+  int code = 0;
+  for (const int each :
+       {ENOSPC, EDQUOT, EIO, EACCES, EPERM, EROFS, ENFILE, EMFILE, ENOENT, ENOTDIR, EFBIG})
+    if (code == 0 && has(": " + std::generic_category().message(each))) code = each;
+  if (code == ENOSPC || code == EDQUOT) return {Kind::kFull, "", code};
+  if (status.IsCorruption()) return {Kind::kCorrupt, "", code};
+  if (status.IsInvalidArgument() || status.IsNotSupportedError()) return {Kind::kForeign, "", code};
   // The first text means that another process holds the lock, and the second that this one does.
-  if (has(text, "LOCK: Resource temporarily unavailable") || has(text, "already held by process")) {
-    return StoreError::Kind::kLocked;
-  }
-  return StoreError::Kind::kIo;
+  const bool is_locked =
+      has("LOCK: " + std::generic_category().message(EAGAIN)) || has("already held by process");
+  return {is_locked ? Kind::kLocked : Kind::kIo, "", code};
 }
 
 std::string_view advice(StoreError::Kind kind) {
@@ -122,16 +125,14 @@ StoreError store_error(const leveldb::Status& status,
                        const std::string& path,
                        std::string_view doing) {
   HOLDFAST_REQUIRE(!status.ok());
-  const std::string what = status.ToString();
-  const StoreError::Kind kind = kind_of(status, what);
-  std::string text = path + ": while " + std::string(doing) + ": " + what + " (";
-  text.append(advice(kind)).append(")");
-  return {kind, std::move(text)};
+  StoreError error = classify(status);
+  error.text = path + ": while " + std::string(doing) + ": " + status.ToString() + " (" +
+               std::string(advice(error.kind)) + ")";
+  return error;
 }
 
 bool is_device_error(const StoreError& error) {
-  return error.kind == StoreError::Kind::kIo &&
-         has(error.text, std::generic_category().message(EIO));
+  return error.kind == StoreError::Kind::kIo && error.error_number == EIO;
 }
 
 std::optional<FileName> parse_file_name(std::string_view name) {

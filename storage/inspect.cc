@@ -73,7 +73,16 @@ class Inspector {
     result_.findings.push_back({severity, std::move(text)});
   }
 
-  void find(StoreError error) { find(severity_of(error.kind), std::move(error.text)); }
+  void find(StoreError error) {
+    result_.findings.push_back(
+        {severity_of(error.kind), std::move(error.text), error.error_number, error.cause});
+  }
+
+  void find_failed_read(const leveldb::Status& status) {
+    result_.findings.push_back({status.IsIOError() ? Severity::kUnreadable : Severity::kDamaged,
+                                status.ToString(),
+                                store_error(status, path_, "reading").error_number});
+  }
 
   bool is_database() {
     const leveldb::Status listed = files_.GetChildren(path_, &names_);
@@ -113,7 +122,7 @@ class Inspector {
     }
     // If the MANIFEST cannot be read, the logs are not checked.  Only the MANIFEST says which of
     // them are retired, and a retired log would look damaged.
-    if (read.IsIOError()) return find(Severity::kUnreadable, read.ToString());
+    if (read.IsIOError()) return find_failed_read(read);
     // Only the newest write-ahead log that is not empty may end in an unfinished write.  So each
     // log is judged only when it is known whether another such log follows it.
     std::string newest;
@@ -129,7 +138,7 @@ class Inspector {
       if (status.ok() && scan.is_blank && synced_.bytes_of(file->number) == 0) continue;
       check_newest(Tail::kIsFinished);
       if (!status.ok()) {
-        find(status.IsIOError() ? Severity::kUnreadable : Severity::kDamaged, status.ToString());
+        find_failed_read(status);
         continue;
       }
       newest = name;

@@ -30,6 +30,9 @@ struct Finding {
   Severity severity = Severity::kNote;
   // The message, which names the affected file or record.
   std::string text;
+  // These two have the same meaning as in StoreError.
+  int error_number = 0;
+  StoreError::Cause cause = StoreError::Cause::kNone;
 };
 
 struct Inspection {

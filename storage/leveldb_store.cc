@@ -111,10 +111,13 @@ StoreResult<void> LevelDbStore::check_noted_damage() {
   bypass_cache(false);
   const std::string note = path_ + "/" + kDamageName;
   if (const Severity worst = found.worst(); worst != Severity::kNote) {
+    const Finding& first = *std::ranges::find(found.findings, worst, &Finding::severity);
     return tl::unexpected(StoreError{
         worst == Severity::kUnreadable ? StoreError::Kind::kIo : StoreError::Kind::kCorrupt,
         note + ": the member has found damage earlier, and the check at this start fails: " +
-            std::ranges::find(found.findings, worst, &Finding::severity)->text});
+            first.text,
+        first.error_number,
+        first.cause});
   }
   const leveldb::Status removed = device_.RemoveFile(note);
   if (!removed.ok()) return tl::unexpected(store_error(removed, path_, "removing " + note));

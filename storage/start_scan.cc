@@ -99,8 +99,11 @@ const char* difference_of(const Scanned& summarized, const Restorer& all) {
 }
 
 tl::unexpected<StoreError> wrong_summary(const std::string& path, const std::string& what) {
-  return tl::unexpected(store_error(
-      leveldb::Status::Corruption(std::string(kWrongSummary) + what), path, "comparing them"));
+  const auto status =
+      leveldb::Status::Corruption("the summary and the records disagree on " + what);
+  StoreError error = store_error(status, path, "comparing them");
+  error.cause = StoreError::Cause::kWrongSummary;
+  return tl::unexpected(std::move(error));
 }
 
 }  // namespace

@@ -11,9 +11,6 @@
 
 namespace holdfast::storage {
 
-// Every error about a wrong summary contains this text.
-inline constexpr std::string_view kWrongSummary = "the summary and the records disagree on ";
-
 struct Scanned {
   Restorer restorer;
   // The replica's state.  Its unlearned records lack their payloads until read_payloads() is

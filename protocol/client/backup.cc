@@ -90,7 +90,8 @@ class BackupCall {
                     .text =
                         "the settings of the log cannot be read; repeat it when `holdfast "
                         "retention show` works: " +
-                        report.error().text};
+                        report.error().text,
+                    .cause = report.error().cause};
     }
     range.retention = report->retention;
     range.access = report->access;

@@ -12,19 +12,31 @@
 
 namespace holdfast::protocol_client {
 
-inline constexpr std::string_view kShortenEntry =
-    "; shorten the entry, or raise tunables.entry_bytes_max at all members";
+// Returns `failed` with `words` before its text.
+inline Failed prefixed(const std::string& words, Failed failed) {
+  failed.text.insert(0, words);
+  return failed;
+}
+
+// Returns the cause of the error kRefused for a machine's answer to the client's hello.
+inline ErrorCause cause_of(Verdict verdict) {
+  if (verdict == Verdict::kCluster) return ErrorCause::kOtherCluster;
+  return verdict == Verdict::kFull ? ErrorCause::kTooManyConnections : ErrorCause::kNone;
+}
 
 // Turns the error of a repeated append into kUnknown, because an earlier attempt may be in the log.
 inline void make_unknown(Failed& failed) {
-  if (failed.kind == ErrorKind::kTooLarge) failed.text += kShortenEntry;
+  if (failed.kind == ErrorKind::kTooLarge) {
+    failed.text += "; shorten the entry, or raise tunables.entry_bytes_max at all members";
+    failed.cause = ErrorCause::kRepeatTooLarge;
+  }
   failed.kind = ErrorKind::kUnknown;
 }
 
 // Returns true if the last attempt of an append was refused for its size, also after
 // make_unknown().
 inline bool is_too_large(const Failed& failed) {
-  return failed.kind == ErrorKind::kTooLarge || failed.text.ends_with(kShortenEntry);
+  return failed.kind == ErrorKind::kTooLarge || failed.cause == ErrorCause::kRepeatTooLarge;
 }
 
 // Returns true if an append was refused because an entry with other bytes has its key.  Then no
@@ -56,7 +68,7 @@ inline std::optional<Failed> gap_since(std::uint64_t since_ms,
 
 // Returns true if a machine has refused the connection because it has another cluster id.
 inline bool is_other_cluster(const Failed& failed) {
-  return failed.text.find(verdict_text(Verdict::kCluster)) != std::string::npos;
+  return failed.cause == ErrorCause::kOtherCluster;
 }
 
 inline constexpr std::string_view kClusterHasChanged =

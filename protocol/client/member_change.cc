@@ -43,6 +43,7 @@ class MemberChange {
       // While the first member list of a change is still being written, no list shows the change.
       // The change that the refusal speaks of may then be this very one, so the call waits.
       const bool is_early =
+          // lint: allow(error-text) members do not send the cause of an error
           list_.goal.empty() && failed.text == "another change of the members is under way";
       const bool may_pass = has_changed || is_early || failed.kind == ErrorKind::kNewcomerWaits ||
                             is_temporary_error(failed.kind) || failed.kind == ErrorKind::kUnknown;
@@ -112,10 +113,12 @@ class MemberChange {
   // error says.
   tl::unexpected<Failed> give_up(Failed failed) const {
     if (may_have_begun_) {
-      return unknown(
+      auto open = unknown(
           "outcome unknown: the members may have changed, or may still change; see `holdfast "
           "member list`; last error: " +
           failed.text);
+      open.value().cause = failed.cause;
+      return open;
     }
     if (failed.kind == ErrorKind::kNewcomerWaits) {
       failed.text +=
@@ -145,6 +148,7 @@ void ChangeWait::adapt_to(const Failed& failed) {
   // More time helps only if a machine "does not answer" yet.  If the machine is down, the error
   // says "cannot be reached" instead.
   if (failed.kind != ErrorKind::kNewcomerWaits ||
+      // lint: allow(error-text) members do not send the cause of an error
       failed.text.find(" does not answer") == std::string::npos)
     return;
   raised_ = std::min(std::max(control_.request_timeout, raised_) * 2, control_.request_timeout_max);

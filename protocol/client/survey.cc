@@ -267,6 +267,7 @@ void explain_lost_ids(ClusterClient& client, const ListOfMembers& list, Survey& 
     const std::string at = row.member.address.text();
     const auto listed = std::ranges::find(list.members, row.member.id, &ListedClient::id);
     const bool is_misspelled = machine->learned && listed != list.members.end();
+    row.status.error().cause = ErrorCause::kNone;
     row.status.error().text =
         at + (is_misspelled
                   ? ": the machine learns the log, but does not find its address in the list"
@@ -452,7 +453,7 @@ ClientResult<MemberStatus> status_with_retries(ClusterClient& client,
   const Instant deadline = dialer.now() + patience;
   while (true) {
     auto status = client.status(member, deadline - dialer.now());
-    if (status || !status.error().text.ends_with(verdict_text(Verdict::kFull))) return status;
+    if (status || status.error().cause != ErrorCause::kTooManyConnections) return status;
     const Instant next = dialer.now() + drawn_pause(dialer.random(), client.options().pause);
     if (next >= deadline) return status;
     dialer.sleep_until(next);

@@ -73,9 +73,9 @@ ClientResult<Instant> WriteCall::on_failure(Failed failed, Instant now, Random& 
   if (!again || failed.is_too_old) return tl::unexpected(unknown_.value_or(failed));
   // An attempt that only ran out of time does not replace the earlier error, which explains more.
   if (failed.kind == ErrorKind::kUnreachable && now >= deadline_ && reason_) {
-    last_of_.try_emplace(route_.target().id, failed.text);
+    last_of_.try_emplace(route_.target().id, failed);
   } else {
-    last_of_[route_.target().id] = failed.text;
+    last_of_[route_.target().id] = failed;
     reason_ = failed;
   }
   return std::min(now + route_.move_on(failed, ++attempts_, now, random), deadline_);
@@ -87,9 +87,10 @@ std::optional<Failed> WriteCall::expired(Instant now) const {
   Failed failed = *reason_;
   if (last_of_.size() < 2) return failed;
   failed.text.clear();
-  for (const auto& [member, text] : last_of_) {
+  for (const auto& [member, last] : last_of_) {
     failed.text += failed.text.empty() ? "member " : "; member ";
-    failed.text += std::to_string(int{member.value}) + ": " + text;
+    failed.text += std::to_string(int{member.value}) + ": " + last.text;
+    if (is_other_cluster(last)) failed.cause = last.cause;
   }
   return failed;
 }

@@ -47,7 +47,7 @@ class WriteCall {
   // The most recent failure, kept to explain the call's final error.  It is not updated when a
   // connection attempt fails only because the call's deadline has passed.
   std::optional<Failed> reason_;
-  std::map<NodeId, std::string> last_of_;
+  std::map<NodeId, Failed> last_of_;
 };
 
 // Makes the attempts that a WriteCall allows for one query.  A question may keep a service busy for

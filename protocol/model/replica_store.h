@@ -39,9 +39,20 @@ struct StoreError {
     kConflict,
   };
 
+  // Marks the errors that code must tell from others of their kind.
+  enum class Cause : std::uint8_t {
+    kNone,
+    kStateMachine,   // The state machine or the service has stopped the member (Host::stop).
+    kWrongSummary,   // The summary of the log disagrees with its records, which is a bug.
+    kTooFewMembers,  // Damage is not repaired, because too few other members have the entries.
+  };
+
   Kind kind = Kind::kIo;
   // A message that names the directory, the affected record if it is known, and what to do.
   std::string text;
+  // The errno of the system call that failed, or 0.
+  int error_number = 0;
+  Cause cause = Cause::kNone;
 };
 
 template <typename T>

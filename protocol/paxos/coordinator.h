@@ -111,6 +111,10 @@ struct ChangeResult {
   Failure failure = Failure::kNone;
   // Says in words what prevents the change.  Empty if `failure` is explanation enough.
   std::string why{};
+  // With kDeadline: a machine that is to join or to move has not answered yet.
+  bool is_machine_silent = false;
+  // With kBusy: another change of the members is under way.
+  bool is_other_change = false;
 
   bool ok() const { return failure == Failure::kNone; }
 };

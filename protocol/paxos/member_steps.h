@@ -34,6 +34,8 @@ struct MachineStatus {
   std::string why{};
   // True if the newcomer cannot become ready without an operator's help.
   bool hopeless = false;
+  // For a silent newcomer: true if no call to it has failed, so that it may only be slow.
+  bool may_be_slow = false;
 };
 
 struct MemberStep {

@@ -60,7 +60,7 @@ QueryRunner::Result QueryRunner::ask(const ServiceCallPtr& call, const std::stri
     return StateResult<Result>(
         tl::in_place,
         answer ? Result(Answered{workspace.state.last_command(), std::move(*answer)})
-               : query_failure(ErrorKind::kBadRequest, "the service's " + answer.error()));
+               : query_failure(ErrorKind::kBadRequest, "the service's " + answer.error().text));
   });
 }
 
@@ -115,7 +115,7 @@ QueryRound QueryRunner::ask_round(std::vector<RoundQuestion> questions) {
       auto text = workspace.state.query(*questions[i].text);
       QueryRound::Answer& answer = round->answers.emplace_back();
       if (!text) {
-        answer.text = query_failure(ErrorKind::kBadRequest, "the service's " + text.error());
+        answer.text = query_failure(ErrorKind::kBadRequest, "the service's " + text.error().text);
       } else if (text->size() > bytes_max) {
         answer.text =
             query_failure(ErrorKind::kTooLarge, "the answer exceeds entry_bytes_max; ask for less");

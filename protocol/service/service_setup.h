@@ -58,9 +58,10 @@ struct ServiceSetup {
   // Stops the member.  `next` tells the operator what to do.
   [[noreturn]] void fail(const std::string& why,
                          std::string_view next,
-                         const Journal::Fields& more = {}) const {
+                         const Journal::Fields& more = {},
+                         int error_number = 0) const {
     say(Level::kError, "service_failed", {{"why", why}, {"next", std::string(next)}}, more);
-    host.stop(why);
+    host.stop(why, error_number);
   }
 };
 

@@ -1,6 +1,7 @@
 #include "protocol/service/service_state.h"
 
 #include <exception>
+#include <new>
 #include <utility>
 
 #include "protocol/fiber/fiber.h"
@@ -17,9 +18,12 @@ StateResult<> catching(std::string_view function, const Call& call) {
   } catch (const Cancelled&) {
     throw;
   } catch (const std::exception& error) {
-    return tl::unexpected(std::string(function) + " failed: " + error.what());
+    return tl::unexpected(
+        StateError{.text = std::string(function) + " failed: " + error.what(),
+                   .is_out_of_memory = dynamic_cast<const std::bad_alloc*>(&error) != nullptr});
   } catch (...) {  // lint: allow(catch-all) Cancelled is passed on above
-    return tl::unexpected(std::string(function) + " threw something other than a std::exception");
+    return tl::unexpected(
+        StateError{std::string(function) + " threw something other than a std::exception"});
   }
 }
 
@@ -71,8 +75,11 @@ StateResult<CommandResult> ServiceState::apply(const ServiceRecord& command,
                                                                  command.caller,
                                                                  lines}));
   });
-  if (!applied)
-    return tl::unexpected("at position " + std::to_string(position.value) + ", " + applied.error());
+  if (!applied) {
+    StateError error = applied.error();
+    error.text.insert(0, "at position " + std::to_string(position.value) + ", ");
+    return tl::unexpected(std::move(error));
+  }
   sessions_.add(command, position, answer);
   last_command_ = position;
   return CommandResult{.position = position, .answer = std::move(answer)};
@@ -110,7 +117,7 @@ StateResult<> ServiceState::restore(Source& in) {
     return catching("restore()", [&] { in.read(last_command_.value, sessions_, *object_); });
   });
   if (restored && !in.at_end())
-    return tl::unexpected(std::string("restore() read less than save() wrote"));
+    return tl::unexpected(StateError{"restore() read less than save() wrote"});
   return restored;
 }
 

@@ -20,8 +20,16 @@
 
 namespace holdfast::protocol_service {
 
+// Why the service has failed.
+struct StateError {
+  std::string text;
+  bool is_out_of_memory = false;
+  // The errno of the system call that failed, or 0.
+  int error_number = 0;
+};
+
 template <typename T = void>
-using StateResult = tl::expected<T, std::string>;
+using StateResult = tl::expected<T, StateError>;
 
 // The values of Command::version and Command::resumed_ms for the commands that follow.  They come
 // from the log's kIdentity and kResume records.

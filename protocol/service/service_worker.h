@@ -30,7 +30,7 @@ struct ServiceWorkspace {
   // Where a new spool keeps its pieces.
   Spool::Place place = {};
   // Why the member must stop.  No job runs once this is set.
-  std::string failure = {};
+  std::optional<StateError> failure = {};
 };
 
 // The progress of one job, which the member's thread may look at while the job waits or runs.
@@ -145,7 +145,7 @@ class ServiceWorker {
 
   template <typename Job, typename Result = std::invoke_result_t<Job&, ServiceWorkspace&>>
   static Result run_in(ServiceWorkspace& workspace, Job& job) {
-    if (!workspace.failure.empty()) return tl::unexpected(workspace.failure);
+    if (workspace.failure) return tl::unexpected(*workspace.failure);
     Result result = job(workspace);
     if (!result) workspace.failure = result.error();
     return result;

@@ -59,9 +59,12 @@ void SnapshotSearch::collect(const ServiceRecord& record, const Entry& entry) {
       [begins, owner = entry.bytes, piece = record.bytes](ServiceWorkspace& workspace) {
         if (begins) workspace.incoming = Spool(workspace.place);
         if (!begins) workspace.incoming.add(piece);
-        return StateResult<std::string>(workspace.incoming.error());
+        return StateResult<std::pair<std::string, int>>(
+            tl::in_place, workspace.incoming.error(), workspace.incoming.error_number());
       });
-  if (!error->empty()) setup_.fail(*error, "free space there or repair the disk, and start again");
+  const auto& [why, error_number] = *error;
+  if (!why.empty())
+    setup_.fail(why, "free space there or repair the disk, and start again", {}, error_number);
 }
 
 // Stops the member if the log's version of the service is older than this program supports.  A

@@ -62,6 +62,7 @@ int Spool::open_file() {
 }
 
 void Spool::fail(std::string_view action, int code) {
+  error_number_ = code;
   error_ = "cannot " + std::string(action) + " a temporary file in " + place_.folder + ": " +
            std::generic_category().message(code);
 }

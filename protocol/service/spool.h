@@ -55,6 +55,9 @@ class Spool {
   // Empty, or what has failed and why.
   const std::string& error() const { return error_; }
 
+  // The errno behind error(), or 0.
+  int error_number() const { return error_number_; }
+
   std::size_t pieces() const { return pieces_.size(); }
 
   const PieceSum& sum() const { return sum_; }
@@ -76,6 +79,7 @@ class Spool {
   std::unique_ptr<OpenFile> file_;
   PieceSum sum_;
   std::string error_;
+  int error_number_ = 0;
 };
 
 // Cuts what a service saves into pieces of `piece_bytes`.

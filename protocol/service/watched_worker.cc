@@ -56,8 +56,11 @@ void WatchedWorker::restore(Position mark) {
     SpoolSource source(spool);
     return workspace.state.restore(source)
         .map([&] { return workspace.state.sessions(); })
-        .map_error([&](const std::string& why) {
-          return "with the snapshot at position " + std::to_string(mark.value) + ", " + why;
+        .map_error([&](StateError error) {
+          error.text.insert(0,
+                            "with the snapshot at position " + std::to_string(mark.value) + ", ");
+          error.error_number = spool.error_number();
+          return error;
         });
   });
 }
@@ -79,10 +82,17 @@ Journal::Fields WatchedWorker::command_of(const ServiceCallPtr& call) const {
           {"skip", skip.text()}};
 }
 
-// Returns what the operator should do after `call` has failed.  After a lack of memory it does not
-// suggest --skip, because other machines may have applied the command and answered it.
-std::string WatchedWorker::advice_for(const ServiceCallPtr& call, const std::string& why) const {
-  if (why.ends_with("bad_alloc")) return "give this machine more memory, and start it again";
+// After a lack of memory the advice does not suggest --skip, because other machines may have
+// applied the command and answered it.
+void WatchedWorker::fail(const ServiceCallPtr& call, const StateError& error) const {
+  const std::string next = error.is_out_of_memory
+                               ? "give this machine more memory, and start it again"
+                               : advice_for(call);
+  setup_.fail(error.text, next, command_of(call), error.error_number);
+}
+
+// Returns what the operator should do after `call` has failed.
+std::string WatchedWorker::advice_for(const ServiceCallPtr& call) const {
   if (call != nullptr && call->name() == ServiceCall::kReport)
     return "start this machine again, which then no longer calls report()";
   const Journal::Fields command = command_of(call);
@@ -112,7 +122,7 @@ std::string_view WatchedWorker::name_of_call() const {
 void WatchedWorker::say_slow(const ServiceCallPtr& call) const {
   const std::string next =
       "commands and queries on this machine wait for that call; if it never returns, " +
-      advice_for(call, "");
+      advice_for(call);
   setup_.say(Level::kWarning,
              "service_slow",
              {{"call", std::string(call->name())}, {"next", next}},
@@ -120,7 +130,7 @@ void WatchedWorker::say_slow(const ServiceCallPtr& call) const {
 }
 
 void WatchedWorker::say_crashed(const ServiceCallPtr& call, const std::string& signal) const {
-  const std::string next = "a core dump shows the input and the function; " + advice_for(call, "");
+  const std::string next = "a core dump shows the input and the function; " + advice_for(call);
   setup_.say(Level::kError,
              "service_crashed",
              {{"call", std::string(call == nullptr ? "none" : call->name())},
@@ -142,7 +152,7 @@ void MetricsReporter::run() {
     Reported reported = *worker_.run(ServiceCall::kReport, [](ServiceWorkspace& workspace) {
       return StateResult<Reported>(tl::in_place, workspace.state.report());
     });
-    if (!reported) turn_off(reported.error());
+    if (!reported) turn_off(reported.error().text);
     if (is_on()) metrics_ = std::move(*reported);
   }
 }

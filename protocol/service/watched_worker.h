@@ -42,7 +42,7 @@ class WatchedWorker {
           workspace.state.enter(context);
           return job(workspace);
         });
-    if (!result) setup_.fail(result.error(), advice_for(call, result.error()), command_of(call));
+    if (!result) fail(call, result.error());
     return result;
   }
 
@@ -100,7 +100,8 @@ class WatchedWorker {
   };
 
   Journal::Fields command_of(const ServiceCallPtr& call) const;
-  std::string advice_for(const ServiceCallPtr& call, const std::string& why) const;
+  [[noreturn]] void fail(const ServiceCallPtr& call, const StateError& error) const;
+  std::string advice_for(const ServiceCallPtr& call) const;
 
   const ServiceSetup& setup_;
   const LogCursor& cursor_;

@@ -389,7 +389,10 @@ StoreResult<void> restore(const std::string& file, const Config& config) {
   return restore(file, config, nullptr);
 }
 
-StoreResult<void> restore(const std::string& file, const Config& config, const BackupProgress& at) {
+StoreResult<void> restore(const std::string& file,
+                          const Config& config,
+                          const BackupProgress& at,
+                          DataDirectory::Cleanup cleanup) {
   const auto head = head_of_fitting(file, config, at);
   if (!head) return tl::unexpected(head.error());
   auto reader = BackupReader::open(file);
@@ -411,7 +414,7 @@ StoreResult<void> restore(const std::string& file, const Config& config, const B
         StoreError::Kind::kForeign,
         directory->path() + ": already holds a log; restore into a directory that does not exist");
   }
-  return directory->fill([&] { return fill_store(**reader, *head, founder, *store, at); });
+  return directory->fill([&] { return fill_store(**reader, *head, founder, *store, at); }, cleanup);
 }
 
 }  // namespace holdfast::real

@@ -16,6 +16,7 @@
 
 #include "real/backup/record_file.h"
 #include "real/config/config.h"
+#include "real/member/data_directory.h"
 
 namespace holdfast::real {
 
@@ -166,6 +167,9 @@ StoreResult<void> restore(const std::string& file, const Config& config);
 
 // Like the overload above, but calls `at` twice for each entry: when it is checked and when it is
 // written.
-StoreResult<void> restore(const std::string& file, const Config& config, const BackupProgress& at);
+StoreResult<void> restore(const std::string& file,
+                          const Config& config,
+                          const BackupProgress& at,
+                          DataDirectory::Cleanup cleanup = DataDirectory::Cleanup::kByOperator);
 
 }  // namespace holdfast::real

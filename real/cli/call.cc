@@ -107,10 +107,7 @@ int complain(const Failed& failed) {
   if (failed.kind == ErrorKind::kDiskLow)
     complain("if a hold prevents a truncation, `holdfast status` names it", ExitCode::kDone);
   // If another cluster has answered, a hint says that ours may have been restored from a backup.
-  // It is left out when members are being changed, because then the machine that is being added
-  // belongs to the other cluster.
-  if (real::is_other_cluster(failed) && failed.kind != ErrorKind::kChangeRefused &&
-      failed.kind != ErrorKind::kNewcomerWaits)
+  if (real::is_other_cluster(failed))
     complain(std::string(real::kClusterHasChanged), ExitCode::kDone);
   return code;
 }

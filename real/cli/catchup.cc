@@ -9,6 +9,8 @@
 
 #include <fmt/format.h>
 
+#include "protocol/client/causes.h"
+
 #include "real/cli/call.h"
 #include "real/cli/read.h"
 #include "real/config/exit_code.h"
@@ -108,8 +110,7 @@ int catch_up(const Reading& arguments, const CLI::App& command) {
     if (upto) {
       print(name, *upto);
     } else {
-      code = complain(
-          {.kind = upto.error().kind, .text = "member " + name + ": " + upto.error().text});
+      code = complain(protocol_client::prefixed("member " + name + ": ", upto.error()));
     }
   }
   return code;

@@ -13,6 +13,7 @@
 #include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
 
+#include "protocol/client/causes.h"
 #include "protocol/text/terminal_text.h"
 
 #include "real/cli/call.h"
@@ -282,7 +283,7 @@ int reset(Client& client, const ListenerArguments& arguments, Duration patience)
     branch = direct.listeners(*at, kFirstAnswerTime);
   }
   const std::string set = "the upstreams are set, but ";
-  if (!branch) return complain({.kind = branch.error().kind, .text = set + branch.error().text});
+  if (!branch) return complain(protocol_client::prefixed(set, branch.error()));
   if (branch->member != id) {
     fmt::print("{} has become member {}\n", at->text(), branch->member.value);
     return static_cast<int>(ExitCode::kDone);

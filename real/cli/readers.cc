@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
+#include "protocol/client/causes.h"
 #include "protocol/client/notices.h"
 #include "protocol/client/survey.h"
 #include "protocol/text/terminal_text.h"
@@ -53,7 +54,7 @@ SeenReaders find_readers(const Call& call) {
   const auto ask = [&](const std::string& machine, const real::Address& at) {
     const auto branch = client.inspect(at, real::ListenersRequest::Detail::kReaders, call.patience);
     if (!branch)
-      return seen.failures.push_back({branch.error().kind, machine + ": " + branch.error().text});
+      return seen.failures.push_back(protocol_client::prefixed(machine + ": ", branch.error()));
     seen.has_answer = true;
     seen.count += branch->reader_count;
     if (branch->learned) seen.next = std::max(seen.next, branch->learned->next());
@@ -111,7 +112,7 @@ int show_readers(const Call& call, bool json, Output& output) {
   output.print_unescaped(json ? json_for(output, readers_json(seen)) : readers_text(seen));
   int code = 0;
   for (const real::Failed& failed : seen.failures)
-    code = complain(real::Failed{failed.kind, "readers may be missing: " + failed.text});
+    code = complain(protocol_client::prefixed("readers may be missing: ", failed));
   return code;
 }
 

@@ -14,7 +14,7 @@ target_link_libraries(holdfast_real_config PRIVATE $<BUILD_INTERFACE:holdfast_to
 holdfast_rest_is_for_developers()
 
 holdfast_test(real_config_test PROGRAM member_tests
-  SOURCES config_test.cc descriptors_test.cc text_journal_test.cc tunables_test.cc
+  SOURCES config_test.cc descriptors_test.cc exit_code_test.cc text_journal_test.cc tunables_test.cc
   DEPS real_config)
 target_compile_definitions(member_tests PRIVATE HOLDFAST_MANUAL="${PROJECT_SOURCE_DIR}/docs/reference/configuration.md")
 set_tests_properties(real_config_test PROPERTIES LABELS real TIMEOUT 120)

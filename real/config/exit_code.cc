@@ -1,8 +1,7 @@
 #include "real/config/exit_code.h"
 
 #include <cerrno>
-#include <string>
-#include <system_error>
+#include <string_view>
 
 #include "protocol/env/check.h"
 
@@ -24,6 +23,11 @@ ExitCode exit_code_of(StoreError::Kind kind) {
       return ExitCode::kConflict;
   }
   HOLDFAST_UNREACHABLE("store error");
+}
+
+ExitCode exit_code_with_service(const StoreError& error) {
+  return error.cause == StoreError::Cause::kStateMachine ? ExitCode::kService
+                                                         : exit_code_of(error.kind);
 }
 
 std::string_view advice_for(StoreError::Kind kind) {
@@ -54,35 +58,32 @@ std::string_view advice_for(StoreError::Kind kind) {
 }
 
 std::string_view advice_for(const StoreError& error) {
-  const auto says = [&error](int code) {
-    return error.text.find(std::generic_category().message(code)) != std::string::npos;
-  };
+  const int code = error.error_number;
   if (error.kind != StoreError::Kind::kIo) return advice_for(error.kind);
-  if (says(EACCES) || says(EPERM)) {
+  if (code == EACCES || code == EPERM) {
     return "give the directory, with all that is in it, to the user that runs the member (chown "
            "-R); "
            "a command that was run as root may have created it";
   }
-  if (says(EROFS)) {
+  if (code == EROFS) {
     return "mount the file system for writing; under systemd, add the directory to "
            "ReadWritePaths=. "
            "If it was writable before, check the kernel log for device errors";
   }
-  if (says(EMFILE) || says(ENFILE)) {
+  if (code == EMFILE || code == ENFILE) {
     return "raise the limit of open files (LimitNOFILE=, ulimit -Hn), and start the member again";
   }
-  if (says(ENOENT) || says(ENOTDIR)) {
+  if (code == ENOENT || code == ENOTDIR) {
     return "check member.data_directory, and that its file system is mounted; if a file of the log "
            "is missing, run `holdfast check`";
   }
-  if (says(EFBIG)) {
+  if (code == EFBIG) {
     return "raise the limit of the size of files (LimitFSIZE=, ulimit -f), and start the member "
            "again";
   }
-  // An error with this text means that the application's state machine has stopped the member.  The
-  // cause need not be the disk, so the advice about disks is given only if the text names an I/O
+  // A state machine may stop for any reason, so the advice about disks is given only for an I/O
   // error.
-  if (error.text.starts_with("the state machine stopped") && !says(EIO))
+  if (error.cause == StoreError::Cause::kStateMachine && code != EIO)
     return "remove the cause that the state machine names, and start the member again";
   return advice_for(error.kind);
 }

@@ -25,11 +25,13 @@ enum class ExitCode : int {
 
 ExitCode exit_code_of(StoreError::Kind kind);
 
+// Returns the exit code of a member that runs a service, and that `error` has stopped.
+ExitCode exit_code_with_service(const StoreError& error);
+
 // Returns what an operator should do about a store error of this kind.
 std::string_view advice_for(StoreError::Kind kind);
 
-// Like the overload above, but gives more specific advice for I/O errors whose text shows the
-// cause.
+// Like the overload above, but gives more specific advice if an I/O error has an errno or a cause.
 std::string_view advice_for(const StoreError& error);
 
 }  // namespace holdfast::real

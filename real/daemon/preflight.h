@@ -22,6 +22,13 @@ struct Obstacle {
   std::string text;
 };
 
+// The result of a check that has found no obstacle.
+struct Clearance {
+  std::string text;
+  // True if the text warns of the directory's format or of an address.
+  bool has_warning = false;
+};
+
 // Returns true if `path` belongs to another user than this process's.  The member's user could not
 // open the files that this process creates in such a data directory.
 bool is_of_another_user(const std::string& path);
@@ -30,7 +37,7 @@ bool is_of_another_user(const std::string& path);
 // problem.  It is not a problem if the member is running in the directory, so a new configuration
 // can be checked before a restart.  The member's data is not changed.  Requires: config.self is
 // set.
-tl::expected<std::string, Obstacle> check_before_start(const Config& config);
+tl::expected<Clearance, Obstacle> check_before_start(const Config& config);
 
 // `running` is the configuration of the member in this process.  Returns why `changed` does not
 // describe that same member, or an empty string if it does.  Requires: running.self is set.

@@ -90,7 +90,7 @@ int check(const std::string& name, const real::Config& config, const real::Membe
   const int id = config.self->id.value;
   const std::string line = config.file + ": " +
                            (id == 0 ? "a machine without an id" : "member " + std::to_string(id)) +
-                           " of cluster " + config.cluster_name + "; " + *looked;
+                           " of cluster " + config.cluster_name + "; " + looked->text;
   std::puts(real::terminal_text(line).c_str());
   return exit_with(std::fflush(stdout) == 0 ? ExitCode::kDone : ExitCode::kStorage);
 }

@@ -161,7 +161,7 @@ class BackupReplay {
 
   template <typename T>
   T value_of(protocol_service::StateResult<T> result) {
-    if (!result) fail(result.error());
+    if (!result) fail(result.error().text);
     if constexpr (!std::is_void_v<T>) return std::move(result).value_or(T());
   }
 

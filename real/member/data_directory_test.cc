@@ -220,16 +220,6 @@ TEST(ExitCodes, EveryKindOfFailureHasItsOwn) {
   }
 }
 
-TEST(Advice, follows_the_cause_of_an_error) {
-  const auto advice = [](const std::string& cause) {
-    return std::string(advice_for(StoreError{StoreError::Kind::kIo, "d/lock: " + cause}));
-  };
-  EXPECT_THAT(advice("Permission denied"), ::testing::HasSubstr("chown"));
-  EXPECT_THAT(advice("Read-only file system"), ::testing::HasSubstr("ReadWritePaths="));
-  EXPECT_THAT(advice("Too many open files"), ::testing::HasSubstr("LimitNOFILE="));
-  EXPECT_THAT(advice("Input/output error"), ::testing::HasSubstr("replace the disk"));
-}
-
 TEST_F(DataDirectoryTest, remembers_the_id_that_a_machine_was_given) {
   Config config = this->config();
   config.self->id = {};

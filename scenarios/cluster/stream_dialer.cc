@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "protocol/client/causes.h"
 #include "protocol/client/codec.h"
 
 namespace holdfast::scenarios {
@@ -51,7 +52,9 @@ protocol_client::ClientResult<void> StreamChannel::greet(const protocol_link::He
   welcome_ = *welcome;
   const std::string_view refusal = refusal_in(welcome_, hello);
   if (refusal.empty()) return {};
-  return tl::unexpected(Failed{.kind = ErrorKind::kRefused, .text = std::string(refusal)});
+  return tl::unexpected(Failed{.kind = ErrorKind::kRefused,
+                               .text = std::string(refusal),
+                               .cause = protocol_client::cause_of(welcome_.verdict)});
 }
 
 protocol_client::Channel::Error StreamChannel::send_frame(std::string_view body, Instant) const {

@@ -111,10 +111,6 @@ std::vector<std::size_t> lines_of(std::string_view text, std::string_view word) 
   return numbers;
 }
 
-std::string at_line(std::size_t number, const std::string& problem) {
-  return "line " + std::to_string(number) + ": " + problem;
-}
-
 std::vector<std::string> split_lines(std::string_view text) {
   std::vector<std::string> lines;
   while (!text.empty()) {
@@ -123,14 +119,6 @@ std::vector<std::string> split_lines(std::string_view text) {
     text.remove_prefix(end == std::string_view::npos ? text.size() : end + 1);
   }
   return lines;
-}
-
-// Returns the N of an error message that begins with "line N:".
-std::optional<std::size_t> line_named_in(std::string_view error) {
-  constexpr std::string_view kLine = "line ";
-  if (!error.starts_with(kLine)) return std::nullopt;
-  error.remove_prefix(kLine.size());
-  return sim::parse_unsigned(error.substr(0, error.find(':')));
 }
 
 // Finds the system under test for the scenario that the file names.  Null stands for holdfast's own
@@ -323,7 +311,16 @@ std::string save_plan_file(const RunPlan& plan,
   return text.append(in_sections(std::span(lines).subspan(1), plan)).append(kEnd).append("\n");
 }
 
-tl::expected<PlanFile, std::string> parse_plan_file(std::string_view text, Subjects subjects) {
+namespace {
+
+// If a single line is at fault, its number is stored in `wrong_line`.
+tl::expected<PlanFile, std::string> parse_plan_lines(std::string_view text,
+                                                     Subjects subjects,
+                                                     std::size_t& wrong_line) {
+  const auto at_line = [&wrong_line](std::size_t number, const std::string& problem) {
+    wrong_line = number;
+    return "line " + std::to_string(number) + ": " + problem;
+  };
   constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
   if (text.starts_with(kByteOrderMark)) text.remove_prefix(kByteOrderMark.size());
   const auto has = [text](std::string_view line) {
@@ -332,7 +329,7 @@ tl::expected<PlanFile, std::string> parse_plan_file(std::string_view text, Subje
   if (has(kAnnounced) && !has(kEnd)) {
     return Error("the file is truncated, its end is missing; copy it again");
   }
-  tl::expected<sim::Plan, std::string> in = sim::parse_plan(text);
+  tl::expected<sim::Plan, std::string> in = sim::parse_plan(text, &wrong_line);
   if (!in) return Error(in.error());
   const auto subject = subject_in(*in, subjects);
   if (!subject) return Error(subject.error());
@@ -363,6 +360,13 @@ tl::expected<PlanFile, std::string> parse_plan_file(std::string_view text, Subje
   return file;
 }
 
+}  // namespace
+
+tl::expected<PlanFile, std::string> parse_plan_file(std::string_view text, Subjects subjects) {
+  std::size_t wrong_line = 0;
+  return parse_plan_lines(text, subjects, wrong_line);
+}
+
 tl::expected<PlanFile, std::string> parse_foreign_plan_file(std::string_view text,
                                                             Subjects subjects) {
   std::vector<std::string> lines = split_lines(text);
@@ -371,17 +375,16 @@ tl::expected<PlanFile, std::string> parse_foreign_plan_file(std::string_view tex
     std::string readable;
     for (const std::string& line : lines)
       readable += line + "\n";
-    auto file = parse_plan_file(readable, subjects);
+    std::size_t number = 0;
+    auto file = parse_plan_lines(readable, subjects, number);
     if (file) {
       file->skipped = std::move(skipped);
       return file;
     }
-    const auto number = line_named_in(file.error());
     // The first line cannot be skipped, because it names the file's format.
-    if (!number || *number <= 1 || *number > lines.size() || lines[*number - 1].empty())
-      return file;
+    if (number <= 1 || number > lines.size() || lines[number - 1].empty()) return file;
     skipped.push_back(file.error());
-    lines[*number - 1].clear();
+    lines[number - 1].clear();
   }
 }
 

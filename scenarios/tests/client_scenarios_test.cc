@@ -11,6 +11,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "protocol/client/causes.h"
 #include "protocol/client/survey.h"
 
 #include "scenarios/catalog/rare_scenarios.h"
@@ -127,7 +128,8 @@ class CrowdedDialer final : public protocol_client::Dialer, private Random {
     using protocol_link::Verdict;
     const Verdict verdict = ++calls_ <= 3 ? Verdict::kFull : Verdict::kCluster;
     return tl::unexpected(protocol_client::Failed{.kind = protocol_client::ErrorKind::kRefused,
-                                                  .text = std::string(verdict_text(verdict))});
+                                                  .text = std::string(verdict_text(verdict)),
+                                                  .cause = protocol_client::cause_of(verdict)});
   }
 
  private:

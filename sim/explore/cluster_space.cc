@@ -424,6 +424,10 @@ std::string ClusterSpace::violation(Words state) {
   return fair_run_->stuck(now.locals, now.flying);
 }
 
+bool ClusterSpace::breaks_rule(Words state) {
+  return !rulings_[view(state).ruling].violation.empty();
+}
+
 // Assigns the event to a "thread", a group of events that share a priority in a random walk.  Each
 // link between two nodes is a thread, and so is each kind of event at one node.
 StateSpace::Mover ClusterSpace::mover_of(EventName event) const {

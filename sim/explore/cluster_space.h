@@ -91,6 +91,10 @@ class ClusterSpace : public StateSpace {
   void successors(Words state, Transitions& out) override;
   Fingerprint fingerprint(Words state) override;
   std::string violation(Words state) override;
+
+  // Returns true if `state` itself breaks a rule.  If violation() objects to any other state, the
+  // members are stuck in it.
+  bool breaks_rule(Words state);
   Mover mover_of(EventName event) const override;
   std::string text_of(Words state) const override;
   std::string text_of(Words from, EventName event) const override;

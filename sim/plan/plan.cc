@@ -205,14 +205,17 @@ tl::expected<Fault, std::string> parse_fault(std::string_view text) {
   return fault;
 }
 
-tl::expected<Plan, std::string> parse_plan(std::string_view text) {
+tl::expected<Plan, std::string> parse_plan(std::string_view text, std::size_t* wrong_line) {
   PlanParser parser;
   std::size_t number = 0;
   while (!text.empty()) {
     const std::size_t end = text.find('\n');
     ++number;
     const std::string problem = parser.take(text.substr(0, end));
-    if (!problem.empty()) return Error("line " + std::to_string(number) + ": " + problem);
+    if (!problem.empty()) {
+      if (wrong_line != nullptr) *wrong_line = number;
+      return Error("line " + std::to_string(number) + ": " + problem);
+    }
     text.remove_prefix(end == std::string_view::npos ? text.size() : end + 1);
   }
   return parser.finish();

@@ -46,7 +46,9 @@ Plan draw_plan(std::uint64_t seed, Profile profile);
 std::string save_plan(const Plan& plan);
 
 // Parses a plan file.  An error message names the line and the field, and says how to fix them.
-tl::expected<Plan, std::string> parse_plan(std::string_view text);
+// If a single line is at fault, its number is stored in `wrong_line`, unless that is null.
+tl::expected<Plan, std::string> parse_plan(std::string_view text,
+                                           std::size_t* wrong_line = nullptr);
 
 // Parses one fault line of a plan file, without the leading word "fault".
 tl::expected<Fault, std::string> parse_fault(std::string_view text);

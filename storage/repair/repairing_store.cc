@@ -15,10 +15,12 @@ constexpr std::uint64_t kDayMs = 86'400'000;
 // and the files may be intact.
 constexpr std::size_t kFailedReadsMax = 100;
 
-tl::unexpected<StoreError> not_rebuilt(StoreError::Kind kind,
+// Returns `error` with a new text.
+tl::unexpected<StoreError> not_rebuilt(StoreError error,
                                        const std::string& finding,
                                        const std::string& why) {
-  return tl::unexpected(StoreError{kind, finding + "; it is not repaired, because " + why});
+  error.text = finding + "; it is not repaired, because " + why;
+  return tl::unexpected(std::move(error));
 }
 
 }  // namespace
@@ -91,9 +93,9 @@ StoreResult<Restored> RepairingStore::open_or_rebuild() {
   if (error.kind != StoreError::Kind::kCorrupt && !is_device_error(error)) return restored;
   if (!noted) opening_ = {.finding = error.text, .is_new = true};
   if (!repair_.rebuilds) return restored;
-  return refuse_failing_device().and_then([&] { return rebuild_store(error); }).and_then([this] {
-    return open_store();
-  });
+  return refuse_failing_device(error.cause)
+      .and_then([&] { return rebuild_store(error); })
+      .and_then([this] { return open_store(); });
 }
 
 // Corrects the findings of damage that a wrong clock has dated in the future.  They would otherwise
@@ -106,13 +108,13 @@ void RepairingStore::correct_times() {
   maybe(write_findings(env_.get(), path_, findings_).ok());
 }
 
-StoreResult<void> RepairingStore::refuse_failing_device() const {
+StoreResult<void> RepairingStore::refuse_failing_device(StoreError::Cause cause) const {
   const std::uint64_t now = wall_ms();
   const auto recent = std::ranges::count_if(findings_, [now](const PastFinding& finding) {
     return std::max(now, finding.at_ms) - std::min(now, finding.at_ms) < kDayMs;
   });
   if (!repair_.rebuilds || static_cast<std::size_t>(recent) < repair_.findings_max) return {};
-  return not_rebuilt(StoreError::Kind::kCorrupt,
+  return not_rebuilt({StoreError::Kind::kCorrupt, "", 0, cause},
                      opening_.finding,
                      "this is finding " + std::to_string(recent + 1) +
                          " within a day: replace the disk, or start once with --repair");
@@ -125,7 +127,7 @@ StoreResult<void> RepairingStore::rebuild_store(const StoreError& damage) {
   if (rebuilt) return replacement_.commit().map([&] { opening_.rebuilt = std::move(*rebuilt); });
   maybe(replacement_.remove_new() == 0);
   if (rebuilt.error().kind != StoreError::Kind::kFull) return tl::unexpected(rebuilt.error());
-  return not_rebuilt(damage.kind,
+  return not_rebuilt(damage,
                      opening_.finding,
                      "the disk has no room for a second copy of the log: free some space");
 }
@@ -167,7 +169,9 @@ StoreResult<void> RepairingStore::refuse_loss(const Salvage& salvage,
   // error may strike several members at once.
   const bool has_failed = salvage.failed_reads() > 0 || damage.kind == StoreError::Kind::kIo;
   if (rebuilt.keeps_state ? salvage.failed_reads() > kFailedReadsMax : has_failed) {
-    return not_rebuilt(StoreError::Kind::kIo, damage.text, "the device refuses to read the files");
+    return not_rebuilt({StoreError::Kind::kIo, "", damage.error_number, damage.cause},
+                       damage.text,
+                       "the device refuses to read the files");
   }
   const std::optional<Metadata>& left = salvage.metadata();
   const bool has_list = left && left->list;
@@ -175,7 +179,10 @@ StoreResult<void> RepairingStore::refuse_loss(const Salvage& salvage,
   const bool is_member = !left || left->status == Status::kVoting;
   const std::size_t needed = !rebuilt.keeps_state ? 3 : !rebuilt.lost.empty() ? 2 : 1;
   if (!is_member || members == 0 || members >= needed) return {};
-  return not_rebuilt(damage.kind,
+  StoreError refusal = damage;
+  // A wrong summary is a bug, which the size of the cluster must not hide.
+  if (refusal.cause == StoreError::Cause::kNone) refusal.cause = StoreError::Cause::kTooFewMembers;
+  return not_rebuilt(std::move(refusal),
                      opening_.finding,
                      "that needs a cluster of " + std::to_string(needed) +
                          " members: save the entries with `holdfast rescue read --damaged`");

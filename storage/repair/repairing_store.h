@@ -80,7 +80,7 @@ class RepairingStore final : public ReplicaStore {
  private:
   StoreResult<Restored> open_store();
   StoreResult<Restored> open_or_rebuild();
-  StoreResult<void> refuse_failing_device() const;
+  StoreResult<void> refuse_failing_device(StoreError::Cause cause = StoreError::Cause::kNone) const;
   StoreResult<void> rebuild_store(const StoreError& damage);
   StoreResult<Rebuilt> salvage_and_copy(const StoreError& damage);
   StoreResult<Rebuilt> copy(const Salvage& salvage, const std::string& to);

@@ -50,6 +50,11 @@ BANNED_EVERYWHERE = [
 _MAY_BE_UNSAFE = ("protocol/", "scenarios/")
 _UNSAFE = [("mesos-compat", re.compile(r"\bMesosCompat\b|\bmesos_compat\b|\bcompat_d[1-9]\b"),
             "loses acknowledged entries; only tests and scenarios may turn it on")]
+# A search in the text of an error, other than for one character, or a comparison with a literal.
+_ERROR_TEXT = [("error-text", re.compile(
+    r"\b(?:\w*(?:error|fail|refusal|violation|notice)\w*(?:\(\))?(?:\.|->)text|what\(\)|ToString\(\)"
+    r"|reason|why|waits_for)\s*(?:(?:\.|->)(?:r?find|starts_with|ends_with|contains|compare)\((?!')|[!=]=\s*\" )"),
+    "better wording would change what this code does; give the error a cause, and test that")]
 _BANNED = [(r, re.compile(p), t) for r, p, t in BANNED]
 _BANNED_EVERYWHERE = [(r, re.compile(p), t) for r, p, t in BANNED_EVERYWHERE]
 
@@ -287,6 +292,8 @@ def check_source(source):
         findings += list(_matches(source, _BANNED)) + list(_statics(source)) + list(_globals(source))
     if not source.path.startswith(_MAY_BE_UNSAFE) and not source.is_test:
         findings += list(_matches(source, _UNSAFE))
+    if not source.is_test and "/tests/" not in source.path:
+        findings += list(_matches(source, _ERROR_TEXT))
     used = set()
     yield from _accepted(source, findings, used)
     for line, rule, reason in source.markers:

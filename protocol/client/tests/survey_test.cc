@@ -126,7 +126,8 @@ class SurveyTest : public ::testing::Test {
         return tl::unexpected(Failed{.kind = ErrorKind::kUnreachable, .text = "refused"});
       if (test_.is_replaced_ && hello.receiver != NodeId{}) {
         return tl::unexpected(Failed{.kind = ErrorKind::kRefused,
-                                     .text = std::string(verdict_text(Verdict::kCluster))});
+                                     .text = "any words",
+                                     .cause = cause_of(Verdict::kCluster)});
       }
       return std::make_unique<FakeChannel>(test_, hello.receiver);
     }

@@ -31,6 +31,11 @@ GrpcLog* current = nullptr;
 
 using ErrorHandler = void (*)(std::string_view file, int line, std::string_view message);
 
+// gRPC reports a failed handshake only by a line in its log, so the line is known by its words.
+bool tells_of_handshake(std::string_view line) {
+  return line.find("Handshake ") != std::string_view::npos;
+}
+
 // Sends the errors that gRPC logs to `handler`, and no longer to the standard error.
 void redirect_errors(ErrorHandler handler) {
   static const ErrorHandler kHandler = handler;
@@ -44,9 +49,9 @@ void redirect_errors(ErrorHandler handler) {
 
     void Send(const absl::LogEntry& entry) override {
       // From version 1.65 on, gRPC does not log a failed handshake as an error, so that message is
-      // recognised by its text and passed on too.
+      // passed on too.
       const std::string_view text = entry.text_message();
-      if (entry.log_severity() >= absl::LogSeverity::kError || text.starts_with("Handshake "))
+      if (entry.log_severity() >= absl::LogSeverity::kError || tells_of_handshake(text))
         kHandler(entry.source_filename(), entry.source_line(), text);
     }
   };
@@ -81,7 +86,7 @@ GrpcLog::~GrpcLog() {
 }
 
 void GrpcLog::hear(const std::string& place, const std::string& message) {
-  if (message.find("Handshake ") != std::string::npos) {
+  if (tells_of_handshake(message)) {
     loop_.post([message] {
       // This GrpcLog may be destroyed before the callback runs, so the callback uses the global
       // pointer `current`.  It needs no lock, because a GrpcLog is destroyed on this same thread.

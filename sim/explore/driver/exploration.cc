@@ -267,7 +267,9 @@ class Exploration {
       result.ending = Ending::kViolation;
       result.violation.text = members_.problem();
     }
-    explored_.is_stuck = options_.liveness && result.violation.text.starts_with(kStuck);
+    explored_.is_stuck = options_.liveness && result.ending == Ending::kViolation &&
+                         !explored_.not_deterministic &&
+                         !space_.breaks_rule(result.violation.states.back());
     return after_script(result.violation.events);
   }
 

@@ -196,6 +196,7 @@ void put_body(const protocol_client::RetentionRequest& body, ServiceMessage& out
 
 void put_body(const protocol_client::Failed& body, ServiceMessage& out) {
   out.kind = ServiceMessage::Kind::kError;
+  out.error = body;
   out.text =
       std::string(protocol_client::error_name(body.kind)) + if_set(" at position", body.position);
   if (body.coordinator) out.text += fmt::format(", coordinator {}", body.coordinator->value);

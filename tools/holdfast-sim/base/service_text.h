@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 
+#include "protocol/client/messages.h"
 #include "protocol/model/interval_set.h"
 
 namespace holdfast::tools {
@@ -52,6 +53,8 @@ struct ServiceMessage {
   std::optional<Interval> positions{};
   // Of an append of several entries: the digests of all but the first.
   std::vector<std::uint64_t> more_digests{};
+  // Set if `kind` is kError.
+  std::optional<protocol_client::Failed> error{};
 };
 
 // Returns nullopt if `frame` is not on a connection, or carries something else.

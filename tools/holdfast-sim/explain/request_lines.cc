@@ -88,9 +88,9 @@ RequestLines::Concerns RequestLines::concerns_of(const ViolationRecord& failure)
   };
   Concerns concerns;
   for (const auto& [number, operation] : operations_) {
-    const bool has_named_value =
-        operation.digest &&
-        failure.text.find(fmt::format("{:016x}", *operation.digest)) != std::string::npos;
+    const std::string digest = fmt::format("{:016x}", operation.digest.value_or(0));
+    // lint: allow(error-text) this only shows the lines about a value that the message names
+    const bool has_named_value = operation.digest && failure.text.find(digest) != std::string::npos;
     if (!has_named_value && !numbers.contains(std::to_string(number)) &&
         std::ranges::none_of(operation.events, is_named_event)) {
       continue;

@@ -420,9 +420,8 @@ void FeatureObserver::note_answer(const ServiceMessage& message, const sim::Fram
     // If an append is not allowed although the previous append on this connection succeeded, the
     // client's permission to write was revoked in between.
     const auto before = run_.requests.find({message.connection, message.id - 1});
-    if (message.text.starts_with(error_name(protocol_client::ErrorKind::kNotAllowed)) &&
-        request.is_append && before != run_.requests.end() && before->second.is_append &&
-        before->second.has_succeeded) {
+    if (message.error->kind == protocol_client::ErrorKind::kNotAllowed && request.is_append &&
+        before != run_.requests.end() && before->second.is_append && before->second.has_succeeded) {
       note_feature("revoked role");
     }
     return;
