@@ -88,7 +88,8 @@ class Run {
     // The judges' demands on the end of a run do not apply to a run that was stopped early.
     if (!is_beyond() && !is_stopped_early_) {
       if (state_machines_) state_machines_->finish();
-      if (!objected()) for_each_node(all_members(), [&](NodeId id) { cluster_.audit(id); });
+      if (!objected())
+        for_each_node(all_members(), [&](NodeId id) { cluster_.disks().stores().audit(id); });
       cluster_.judge_set().finish();
       if (state_machines_ && !state_machines_->why_undecided().empty())
         undecided(state_machines_->why_undecided());
@@ -125,26 +126,29 @@ class Run {
 
   // The later phases expect that no member stops, so all damage must be found before them.
   bool find_damage() {
-    const auto is_found = [&] { return !cluster_.with_unfound_damage(); };
+    const auto is_found = [&] { return !cluster_.disks().damage().with_unfound_damage(); };
     if (is_found()) return true;
     heal(all_members());
     if (run_until(is_found, plan_.liveness_events_max)) return true;
     if (!is_cut_short()) {
       cluster_.judge_set().object(properties::kRepaired,
-                                  *cluster_.with_unfound_damage(),
+                                  *cluster_.disks().damage().with_unfound_damage(),
                                   "this machine neither rebuilds its store nor ends a scrub");
     }
     return false;
   }
 
   void end_repairs() {
-    if (!cluster_.in_repair() || is_cut_short()) return;
+    if (!cluster_.disks().repairs().in_repair() || is_cut_short()) return;
     heal(core_ | all_members());
-    if (run_until([&] { return !cluster_.in_repair(); }, plan_.liveness_events_max)) return;
+    if (run_until([&] { return !cluster_.disks().repairs().in_repair(); },
+                  plan_.liveness_events_max))
+      return;
     excuse_if_disks_were_lost();
     if (!is_cut_short())
-      cluster_.judge_set().object(
-          properties::kRepaired, *cluster_.in_repair(), "its repair does not end");
+      cluster_.judge_set().object(properties::kRepaired,
+                                  *cluster_.disks().repairs().in_repair(),
+                                  "its repair does not end");
   }
 
   void check_first_attempts() {
@@ -317,8 +321,8 @@ class Run {
   bool is_hopeless() {
     constexpr Duration kLasted = Duration::seconds(20);
     return plan_.cluster.repairs != 0 && world_.now() > Instant() + plan_.world.length + kLasted &&
-           !cluster_.with_unfound_damage() &&
-           (!cluster_.has_quorums(all_members()) || cluster_.has_lost_for_good());
+           !cluster_.disks().damage().with_unfound_damage() &&
+           (!cluster_.has_quorums(all_members()) || cluster_.disks().repairs().has_lost_for_good());
   }
 
   // Returns true if a judge has reported a violation.  Calls RunHooks::at_violation the first time.
@@ -357,8 +361,8 @@ class Run {
   // this only after the run has missed a goal.
   void excuse_if_disks_were_lost() {
     const bool has_quorums = cluster_.has_quorums(all_members());
-    if ((has_quorums && !cluster_.has_lost_for_good()) || is_cut_short()) return;
-    cluster_.demand_complete_rescue();
+    if ((has_quorums && !cluster_.disks().repairs().has_lost_for_good()) || is_cut_short()) return;
+    cluster_.disks().rescues().demand_complete_rescue();
     undecided(has_quorums ? "damage has destroyed every copy of an entry"
                           : "more disks were lost than a quorum can tolerate");
   }
@@ -392,7 +396,8 @@ class Run {
     const ClusterClients* const clients = cluster_.clients();
     const bool was_renumbered = clients != nullptr && clients->addresses().has_renumbered();
     // All are healed after damage too, because any member may have the last copy of an entry.
-    const bool needs_all = was_renumbered || !core_.empty() || !cluster_.damaged().empty();
+    const bool needs_all =
+        was_renumbered || !core_.empty() || !cluster_.disks().damage().damaged().empty();
     const NodeSet core = needs_all ? all_members() : draw_core(plan_, cluster_);
     std::vector<NodeId> ids;
     for_each_node(core, [&](NodeId id) { ids.push_back(id); });

@@ -1,7 +1,8 @@
 #pragma once
 
-// Judges of results that trace events do not show.  The code that runs the simulation compares
-// those results with the facts (properties/facts/facts.h), and calls Judge::object().
+// Judges of results that trace events do not show.  The code that runs the simulation shows
+// those results to the rules in properties/rules, or calls Judge::object() if a call of its clients
+// does not get the expected reply.
 
 #include "properties/facts/judge.h"
 
@@ -51,7 +52,7 @@ inline constexpr PropertyInfo kStored{
     .reference = "docs/internals/storage.md, Runs, notes and summaries",
 };
 
-// The check is in scenarios/cluster/durable_state.h.  It does not see the bytes of learned entries,
+// The check is in properties/rules/durable_state.h.  It does not see the bytes of learned entries,
 // which the judge `no_holes` checks when they are read.
 inline constexpr PropertyInfo kRestoredState{
     .name = "restored",

@@ -1,7 +1,7 @@
 #pragma once
 
 // These two judges check how members use links that are slow or distant.  They apply to runs with
-// the setting judge.links, in which scenarios/cluster/link_watch.h measures bytes and times.
+// the setting judge.links, and their bounds are in properties/rules/link_bounds.h.
 
 #include "properties/facts/judge.h"
 

@@ -1,7 +1,7 @@
 #pragma once
 
 // The property `repaired` says that a member deals correctly with damage in its files.  Trace
-// events do not show that, so it is checked on the disks (scenarios/cluster/cluster_damage.cc), and
+// events do not show that, so it is checked on the disks (properties/rules/damage.h), and
 // on copies of them (scenarios/backups/directory_audit.h).
 
 #include "properties/facts/judge.h"

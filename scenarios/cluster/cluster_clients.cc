@@ -178,7 +178,7 @@ void ClusterClients::on_event(const Node& node, const sim::TraceEvent& event) {
   if (list.version > version_) {
     version_ = list.version;
     if (list.access.roles != access_.roles || list.access.revoked != access_.revoked)
-      access_versions_[judge_set_.facts().chosen().frontier()] = list.version;
+      role_changes_.on_change(judge_set_.facts().chosen().frontier(), list.version);
     access_ = list.access;
     if (std::exchange(listed_, list.members) != list.members) listed_at_ = event.at;
   }
@@ -522,24 +522,14 @@ SimServer::Host::Answered ClusterClients::observe(const Node& node,
   };
 }
 
-// Checks the order of steps in `member move`: no member may call the new address before all others
-// have recorded the moved copy, and so refuse the original (docs/internals/proofs.md, 13).  The
-// simulator does not keep the original running, so a wrong order would do no visible harm here.
 void ClusterClients::check_move(const Node& node,
                                 const protocol_client::ChangeMembersRequest& done) {
   using Purpose = protocol_client::ChangeMembersRequest::Purpose;
   if (!done.moved || addresses_.old_machines_are_off()) return;
   const NodeId self = node.options().self;
-  sim::NodeSet& marked = marked_by_[done.moved->id];
-  if (done.purpose == Purpose::kMarkMoved) marked = marked | sim::NodeSet::of(self);
-  for (const NodeId other : node.members().now().members) {
-    if (done.purpose != Purpose::kCallMoved || other == done.moved->id || marked.contains(other))
-      continue;
-    judge_set_.object(properties::kSettings,
-                      self,
-                      "this member calls a moved member while member " +
-                          std::to_string(int{other.value}) + " may still work with its original");
-  }
+  if (done.purpose == Purpose::kMarkMoved) move_order_.on_recorded(self, done.moved->id);
+  if (done.purpose == Purpose::kCallMoved)
+    move_order_.check_call(judge_set_, self, done.moved->id, node.members().now().members);
 }
 
 void ClusterClients::check_encoding(NodeId member, const protocol_client::Response& response) {
@@ -553,20 +543,15 @@ void ClusterClients::check_encoding(NodeId member, const protocol_client::Respon
 // change, and must not give them out then.  That state mostly ends within a round trip, so a random
 // read would hardly ever meet it.  This function therefore sends a read at once.
 void ClusterClients::read_if_roles_are_old(const Node& node) {
-  if (access_versions_.empty() || node.members().version() >= access_versions_.rbegin()->second)
-    return;
+  if (!role_changes_.is_behind(node.members().version())) return;
   const NodeId id = node.options().self;
   world_.at(world_.now(), id, [this, id] {
     const Node* const now = host_.node(id);
     if (now == nullptr || !now->is_ready()) return;
     const std::vector<Interval> learned = now->image().learned_intervals();
-    const auto unknown = std::ranges::find_if(access_versions_, [&](const auto& change) {
-      return change.second > now->members().version();
-    });
-    if (learned.empty() || unknown == access_versions_.end() ||
-        learned.back().last < unknown->first)
-      return;
-    const protocol_client::ReadRequest read{.from = std::max(learned.back().first, unknown->first),
+    const auto forbidden = role_changes_.first_forbidden(now->members().version());
+    if (learned.empty() || !forbidden || learned.back().last < *forbidden) return;
+    const protocol_client::ReadRequest read{.from = std::max(learned.back().first, *forbidden),
                                             .to = learned.back().last};
     host_.server(id)->server().handle(
         {.body = read,
@@ -576,22 +561,12 @@ void ClusterClients::read_if_roles_are_old(const Node& node) {
   });
 }
 
-// Checks that a machine gives out an entry only if it knows all changes of roles and revocations
-// from before that entry.  It does not matter whether those changes shut this client out, because a
-// machine that lacks them cannot tell.
 void ClusterClients::check_roles_known(const Node& node,
                                        const protocol_client::Response& response) {
   const auto* const page = std::get_if<protocol_client::Entries>(&response.body);
   if (page == nullptr || page->entries.empty()) return;
-  const Position last = page->entries.back().position;
-  const auto after = access_versions_.upper_bound(last);
-  if (after == access_versions_.begin() || std::prev(after)->second <= node.members().version())
-    return;
-  judge_set_.object(properties::kAccess,
-                    node.options().self,
-                    "this machine gives a client the entry at position " +
-                        std::to_string(last.value) +
-                        ", but lacks an earlier change of the roles or revocations");
+  role_changes_.check_entry(
+      judge_set_, node.options().self, node.members().version(), page->entries.back().position);
 }
 
 void ClusterClients::check_has_roles(NodeId member, const protocol_client::Response& response) {
@@ -622,21 +597,16 @@ void ClusterClients::check_freshness(const Node& node, const protocol_client::Re
         "this machine has long lacked the acknowledged position " + std::to_string(overdue->value) +
             (has_waited ? ", but lets a read wait" : ", but says that it is in touch"));
   }
-  // A coordinator must report the members that are cut off from it.  It gets two election timeouts
-  // for that, counted again from each new ballot or member list.
-  const properties::ReplicaView& view = judge_set_.facts().replica(id);
-  if (status == nullptr || !view.elected) return;
-  const Instant since =
-      terms_.try_emplace({*view.elected, view.version}, world_.now()).first->second;
-  if (world_.now() < since + host_.options.election_timeout * 2) return;
-  for (const NodeId other : node.members().now().members) {
-    if (other == id || world_.linked(id, other) || std::ranges::count(status->unheard, other) != 0)
-      continue;
-    judge_set_.object(properties::kFresh,
-                      id,
-                      "this coordinator does not report that member " +
-                          std::to_string(int{other.value}) + " is cut off");
-  }
+  if (status == nullptr || !judge_set_.facts().replica(id).elected) return;
+  std::vector<NodeId> cut_off;
+  for (const NodeId other : node.members().now().members)
+    if (other != id && !world_.linked(id, other)) cut_off.push_back(other);
+  cut_off_reports_.check(judge_set_,
+                         id,
+                         {.at = world_.now(),
+                          .election_timeout = host_.options.election_timeout,
+                          .reported = status->unheard,
+                          .cut_off = std::move(cut_off)});
 }
 
 // Compares the entries in a response with the backup from which the log was restored.  The other

@@ -21,13 +21,14 @@
 #include "sim/world.h"
 
 #include "properties/judge_set.h"
+#include "properties/rules/responses.h"
 #include "scenarios/backups/backup.h"
 #include "scenarios/cluster/addresses.h"
 #include "scenarios/cluster/application.h"
 #include "scenarios/cluster/conditions.h"
-#include "scenarios/cluster/fault_history.h"
 #include "scenarios/cluster/link_watch.h"
-#include "scenarios/cluster/membership_tracker.h"
+#include "scenarios/cluster/machines/fault_history.h"
+#include "scenarios/cluster/machines/membership_tracker.h"
 #include "scenarios/plan/cluster_options.h"
 #include "scenarios/plan/operations.h"
 
@@ -164,18 +165,13 @@ class ClusterClients {
   // The process on the clients' machine.  The pointer is valid only while that machine is up.
   ClientPool* client_pool_ = nullptr;
   AddressBook addresses_;
-  // When a status first showed a coordinator with this ballot and this version of the list.
-  std::map<std::pair<Ballot, std::uint64_t>, Instant> terms_;
-  // For each member that has moved to another machine, the members that have recorded the move, and
-  // so refuse the original machine.
-  std::map<NodeId, sim::NodeSet> marked_by_;
+  properties::CutOffReports cut_off_reports_;
+  properties::MoveOrder move_order_;
   // The addresses at which the operator has told members to call a moved member.
   std::set<std::pair<NodeId, std::string>> told_addresses_;
-  // `access_` has the newest roles and revocations.  `access_versions_` has an element for each
-  // change of them: it maps a position after the change to the version of the member list that made
-  // it.
+  // The newest roles and revocations.
   Access access_;
-  std::map<Position, std::uint64_t> access_versions_;
+  properties::RoleChanges role_changes_;
   std::map<NodeId, Instant> mute_until_;
   std::map<NodeId, MemberFile> files_;
   // The machines whose latest process was started without [roles].

@@ -18,7 +18,7 @@
 #include "sim/world.h"
 
 #include "properties/judge_set.h"
-#include "scenarios/cluster/membership_tracker.h"
+#include "scenarios/cluster/machines/membership_tracker.h"
 
 namespace holdfast::scenarios {
 

@@ -57,7 +57,7 @@ class FirstAttempts : public std::enable_shared_from_this<FirstAttempts> {
   std::optional<NodeId> judge(const RunUntil& run) {
     for_each_machine([&](NodeId id, const Node& node) {
       const bool has_cause =
-          cluster_.has_lost_data(id) || options_.auto_initialise != AutoInitialise::kOff;
+          cluster_.disks().has_lost_data(id) || options_.auto_initialise != AutoInitialise::kOff;
       had_recovery_ |= has_cause && node.image().metadata().status != Status::kVoting &&
                        !node.listener().listens();
     });
@@ -283,7 +283,7 @@ class FirstAttempts : public std::enable_shared_from_this<FirstAttempts> {
   // Expects the machine to delete its truncated records.  It collects them for `free_interval`, and
   // then deletes them in slices, so the time limit applies to each slice.
   void await_deletion(NodeId id, const Node& node) {
-    const DurableState& disk = cluster_.durable(id);
+    const properties::DurableState& disk = cluster_.durable(id);
     if (disk.metadata() == nullptr) return;
     const Position bound = garbage_bound(node.image().begin());
     begin(id,

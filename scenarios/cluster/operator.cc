@@ -8,6 +8,7 @@
 
 #include "protocol/client/member_move.h"
 
+#include "properties/rules/backups.h"
 #include "scenarios/cluster/addresses.h"
 
 namespace holdfast::scenarios {
@@ -309,12 +310,8 @@ std::optional<Backup> Operator::back_up(const BackupTrouble& trouble) {
 void Operator::check(const Backup& backup, Position acknowledged) {
   const Position begin = backup.range.begin;
   const Position end = backup.range.end;
-  if (end < acknowledged || begin > calls_.host().judges.facts().chosen().truncated()) {
-    calls_.object(properties::kBackups,
-                  "a backup of the positions " + std::to_string(begin.value) + " to " +
-                      std::to_string(end.value) + " lacks entries; before it began, position " +
-                      std::to_string(acknowledged.value) + " was acknowledged");
-  }
+  properties::check_backup_range(
+      calls_.host().judges, calls_.host().self, {begin, end}, acknowledged);
   std::optional<Position> from = begin;
   calls_.record_page("holdfast backup", from, {backup.entries, end.next()});
   const std::uint64_t op = calls_.asked("holdfast restore on a spare machine");

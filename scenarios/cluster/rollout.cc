@@ -1,5 +1,3 @@
-// Rollout, and the part of Cluster that plays the operator of an upgrade.
-
 #include "scenarios/cluster/rollout.h"
 
 #include <algorithm>
@@ -147,39 +145,22 @@ bool Rollout::connects(Peer a, Peer b) {
 
 // --- The operator.
 
-std::unique_ptr<Process> Cluster::boot_earlier(NodeId id, const Ports& ports, Files& files) {
-  machine(id).durable.forget();
-  if (copies_.is_suspect(id))
-    beyond_promise_ = "a member restarted from an old disk copy, running an earlier release";
-  return rollout_->boot_earlier(*this,
-                                {options_,
-                                 nodes_,
-                                 id,
-                                 life(id),
-                                 world_->disk(id).log_padding(),
-                                 files,
-                                 notebook_,
-                                 application_settings_},
-                                ports);
-}
-
-void Cluster::roll(const Operation& operation) {
-  HOLDFAST_REQUIRE(rollout_ != nullptr, to_string(operation));
-  if (operation.kind == OperationKind::kFinish)
-    return finish_upgrade(redirect(operation), operation.arg);
+void RolloutOperator::install(const Operation& operation) const {
+  sim::World& world = cluster_.world();
   const NodeId id = operation.node;
-  rollout_->install(id, operation.kind);
-  if (operation.arg == 0 || !world_->up(id) || world_->paused(id)) return;
-  world_->step(id, [&] { world_->end_process(id); });
+  rollout_.install(id, operation.kind);
+  if (operation.arg == 0 || !world.up(id) || world.paused(id)) return;
+  world.step(id, [&] { world.end_process(id); });
 }
 
-void Cluster::finish_upgrade(NodeId id, std::uint32_t format) {
-  if (!coordinates(id) || world_->paused(id)) return;
-  if (EarlierMember* const earlier = rollout_->member(id))
-    return world_->step(id, [&] { earlier->finish_upgrade(format); });
-  if (format <= rollout_->release().newest_format()) return;
-  rollout_->expect_newer_format();
-  with_application(id, [patience = options_.election_deadline](Application& application) {
+void RolloutOperator::finish(NodeId id, std::uint32_t format) const {
+  sim::World& world = cluster_.world();
+  if (!cluster_.coordinates(id) || world.paused(id)) return;
+  if (EarlierMember* const earlier = rollout_.member(id))
+    return world.step(id, [&] { earlier->finish_upgrade(format); });
+  if (format <= rollout_.release().newest_format()) return;
+  rollout_.expect_newer_format();
+  cluster_.with_application(id, [patience = options_.election_deadline](Application& application) {
     Node& member = application.node();
     member.scheduler().spawn([&member, patience] {
       const auto raise = [](MemberList& list) {
@@ -191,31 +172,32 @@ void Cluster::finish_upgrade(NodeId id, std::uint32_t format) {
   });
 }
 
-// Once their faults have ended, the operator upgrades all of the machines `healed` if one of them
-// refuses the earlier release.  A log that began in that release's newest format gets no such help,
-// because the two releases must make progress together until the upgrade is finished.
-void Cluster::complete_roll(sim::NodeSet healed) {
+void RolloutOperator::complete(sim::NodeSet healed) const {
   constexpr Duration kLookEvery = Duration::milliseconds(200);
-  const EarlierRelease& release = rollout_->release();
-  const std::vector<NodeId> ids = ids_of(healed);
+  const EarlierRelease& release = rollout_.release();
+  std::vector<NodeId> ids;
+  for_each_node(healed & sim::NodeSet::first(cluster_.members()),
+                [&](NodeId id) { ids.push_back(id); });
   const auto is_earlier = [&](NodeId id) {
-    return rollout_->has_earlier(id) || rollout_->member(id) != nullptr;
+    return rollout_.has_earlier(id) || rollout_.member(id) != nullptr;
   };
   const auto refuses = [&](NodeId id) {
-    return node(id) != nullptr && node(id)->is_open() &&
-           protocol_server::oldest_peer_version(*node(id)) > release.wire_version();
+    const Node* const node = cluster_.node(id);
+    return node != nullptr && node->is_open() &&
+           protocol_server::oldest_peer_version(*node) > release.wire_version();
   };
   if (std::ranges::none_of(ids, is_earlier)) return;
   const bool must_mix = options_.first_format == release.newest_format() &&
                         options_.odd_format == 0 &&
                         options_.auto_initialise == AutoInitialise::kOff;
-  if (rollout_->has_newer_format() || (!must_mix && std::ranges::any_of(ids, refuses))) {
+  if (rollout_.has_newer_format() || (!must_mix && std::ranges::any_of(ids, refuses))) {
     for (const NodeId id : ids) {
-      const std::uint32_t restarts = rollout_->member(id) != nullptr ? 1 : 0;
-      roll({.at = {}, .node = id, .kind = OperationKind::kUpgrade, .arg = restarts});
+      const std::uint32_t restarts = rollout_.member(id) != nullptr ? 1 : 0;
+      install({.at = {}, .node = id, .kind = OperationKind::kUpgrade, .arg = restarts});
     }
   }
-  world_->at(world_->now() + kLookEvery, [this, healed] { complete_roll(healed); });
+  sim::World& world = cluster_.world();
+  world.at(world.now() + kLookEvery, [*this, healed] { complete(healed); });
 }
 
 }  // namespace holdfast::scenarios

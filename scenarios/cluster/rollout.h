@@ -72,13 +72,11 @@ class EarlierRelease {
     // How many zero bytes are written ahead of the end of LevelDB's write-ahead log at a time (see
     // storage::DurableOptions).
     std::size_t log_zeros = 0;
-    // The machine's file system.  The log is stored in the directory kLogDirectory.
+    // The machine's file system.  The log is stored in the directory Machines::kLogDirectory.
     Files& files;
     Notebook& notebook;
     const Application::Settings& application;
   };
-
-  static constexpr const char* kLogDirectory = "/log";
 
   virtual ~EarlierRelease() = default;
 
@@ -180,6 +178,32 @@ class Rollout {
   // later boot of its receiver, which may run another release.
   std::map<std::weak_ptr<const std::string>, Peer, std::owner_less<>> senders_;
   std::size_t senders_max_ = 0;
+};
+
+// Plays the operator of an upgrade.  It has no state of its own, and its references must stay valid
+// while the cluster runs.
+class RolloutOperator {
+ public:
+  RolloutOperator(Cluster& cluster, Rollout& rollout, const ClusterOptions& options)
+      : cluster_(cluster),
+        rollout_(rollout),
+        options_(options) {}
+
+  // Performs an operation of the kind kUpgrade or kDowngrade.
+  void install(const Operation& operation) const;
+
+  // Does what `holdfast upgrade --finish` does, if machine `id` coordinates.
+  void finish(NodeId id, std::uint32_t format) const;
+
+  // Once their faults have ended, upgrades all of the machines `healed` if one of them refuses the
+  // earlier release.  A log that began in that release's newest format gets no such help, because
+  // the two releases must make progress together until the upgrade is finished.
+  void complete(sim::NodeSet healed) const;
+
+ private:
+  Cluster& cluster_;
+  Rollout& rollout_;
+  const ClusterOptions& options_;
 };
 
 }  // namespace holdfast::scenarios

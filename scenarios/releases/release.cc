@@ -9,6 +9,7 @@
 #include "protocol/replica/options.h"
 
 #include "scenarios/cluster/application.h"
+#include "scenarios/cluster/machines/machines.h"
 #include "scenarios/plan/cluster_options.h"
 #include "scenarios/releases/plugged_ports.h"
 
@@ -127,7 +128,7 @@ plug::Settings settings_of(const EarlierRelease::MachineContext& seat) {
                           .self = options.self.value,
                           .address = options.address,
                           .contacts = options.contacts,
-                          .directory = EarlierRelease::kLogDirectory};
+                          .directory = Machines::kLogDirectory};
   for (const NodeId id : options.membership.founders().members)
     settings.members.push_back(id.value);
   for (const NodeId id : options.preference)

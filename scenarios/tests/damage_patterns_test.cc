@@ -66,7 +66,8 @@ unsigned damage_blocks(Cluster& cluster, unsigned pattern) {
     const std::size_t entry_bytes = largest->second.size() / (kPatternEntries + 1);
     for (unsigned entry = 0; entry < kPatternEntries; ++entry) {
       if (!is_in_pattern(pattern, member, entry)) continue;
-      cluster.flip_bit(id, {largest->first, entry * entry_bytes + entry_bytes / 2});
+      cluster.disks().damage().flip_bit(id,
+                                        {largest->first, entry * entry_bytes + entry_bytes / 2});
     }
     if ((pattern >> member * kPatternEntries) % (1 << kPatternEntries) != 0) ++damaged;
   }

@@ -1,6 +1,6 @@
 // Tests the check of the judge `restored` with a store whose starts are falsified.
 
-#include "scenarios/cluster/durable_state.h"
+#include "properties/rules/durable_state.h"
 
 #include <functional>
 
@@ -62,7 +62,7 @@ class DurableStateTest : public testing::Test {
   }
 
   storage::MemoryImage image_;
-  DurableState state_;
+  properties::DurableState state_;
   FalsifiedStore* inner_ = nullptr;
   std::shared_ptr<ReplicaStore> store_;
 };

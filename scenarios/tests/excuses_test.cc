@@ -5,7 +5,7 @@
 
 #include "scenarios/catalog/catalog.h"
 #include "scenarios/cluster/cluster.h"
-#include "scenarios/cluster/membership_tracker.h"
+#include "scenarios/cluster/machines/membership_tracker.h"
 #include "scenarios/run.h"
 
 namespace holdfast::scenarios {

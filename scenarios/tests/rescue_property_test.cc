@@ -38,7 +38,7 @@ struct Seen {
 };
 
 void merge(Cluster& cluster, sim::NodeSet disks, Seen& seen) {
-  const RescueCheck check = cluster.rescue(disks);
+  const RescueCheck check = cluster.disks().rescues().rescue(disks);
   EXPECT_EQ(check.wrong, "");
   const bool suffices = check.is_complete && !check.has_quorum;
   const bool has_changed = cluster.judge_set().facts().chosen().lists().size() > 1;

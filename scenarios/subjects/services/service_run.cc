@@ -599,7 +599,7 @@ std::string ServiceRun::lack_of_compaction() const {
 void ServiceRun::give_up(std::string_view property, const std::string& why, Site site) {
   is_over_ = true;
   if (!cluster_->has_quorums(sim::NodeSet::first(cluster_->members()))) {
-    cluster_->demand_complete_rescue();
+    cluster_->disks().rescues().demand_complete_rescue();
     why_undecided_ = "more disks were lost than a quorum can tolerate";
     return;
   }

@@ -15,7 +15,7 @@ import sys
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 HASHED_FOLDERS = ("protocol", "storage", "sim", "scenarios", "properties")
 # The unit that includes the edited header, and the unit that holds the source hash.
-SOURCES = ("scenarios/cluster/cluster.cc", "real/program/build_stamp.cc")
+SOURCES = ("scenarios/cluster/member_process.cc", "real/program/build_stamp.cc")
 
 
 def with_output(command: list[str], output: pathlib.Path, first: list[str]) -> list[str]:

@@ -1,4 +1,4 @@
-#include "scenarios/cluster/fault_history.h"
+#include "scenarios/cluster/machines/fault_history.h"
 
 #include <algorithm>
 #include <utility>

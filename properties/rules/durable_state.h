@@ -14,7 +14,9 @@
 
 #include "protocol/model/replica_store.h"
 
-namespace holdfast::scenarios {
+#include "properties/judge_set.h"
+
+namespace holdfast::properties {
 
 // Belongs to a machine, and outlasts its processes.
 class DurableState {
@@ -36,9 +38,9 @@ class DurableState {
   // Returns what the member has lost of its durable state at its last start, or "".
   std::string take_difference();
 
-  // Returns true, once, if the member has written to a directory that still has an old format
-  // (below kFormat4), without migrating it.
-  bool take_early_write() { return std::exchange(has_early_write_, false); }
+  // Reports that difference for member `id`.  Also reports, for the judge `migrated`, if the member
+  // has written to a directory that still has an old format (below kFormat4), without migrating it.
+  void report(JudgeSet& judges, NodeId id);
 
   // Returns null unless the metadata on the disk is known for sure.
   const Metadata* metadata() const {
@@ -89,4 +91,4 @@ class DurableState {
   bool has_early_write_ = false;
 };
 
-}  // namespace holdfast::scenarios
+}  // namespace holdfast::properties

@@ -1,4 +1,4 @@
-#include "scenarios/cluster/durable_state.h"
+#include "properties/rules/durable_state.h"
 
 #include <algorithm>
 #include <string_view>
@@ -9,7 +9,7 @@
 
 #include "protocol/model/text.h"
 
-namespace holdfast::scenarios {
+namespace holdfast::properties {
 namespace {
 
 // Returns the name of the first field that differs, or "".
@@ -144,6 +144,13 @@ void DurableState::forget() {
 
 std::string DurableState::take_difference() {
   return std::exchange(difference_, {});
+}
+
+void DurableState::report(JudgeSet& judges, NodeId id) {
+  if (!difference_.empty())
+    judges.object(kRestoredState, id, "after its start, " + take_difference());
+  if (std::exchange(has_early_write_, false))
+    judges.object(kMigrated, id, "this member writes before it has migrated");
 }
 
 void DurableState::check_found(const IntervalSet& lost_before) {
@@ -312,4 +319,4 @@ std::string DurableState::Contents::difference_in_keys(const Restored& restored)
   return "";
 }
 
-}  // namespace holdfast::scenarios
+}  // namespace holdfast::properties

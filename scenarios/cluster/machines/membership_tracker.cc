@@ -1,4 +1,4 @@
-#include "scenarios/cluster/membership_tracker.h"
+#include "scenarios/cluster/machines/membership_tracker.h"
 
 #include <algorithm>
 
