@@ -126,29 +126,24 @@ class Run {
 
   // The later phases expect that no member stops, so all damage must be found before them.
   bool find_damage() {
-    const auto is_found = [&] { return !cluster_.disks().damage().with_unfound_damage(); };
-    if (is_found()) return true;
+    const auto late = [&] { return cluster_.disks().damage().with_unfound_damage(); };
+    if (!late()) return true;
     heal(all_members());
-    if (run_until(is_found, plan_.liveness_events_max)) return true;
-    if (!is_cut_short()) {
-      cluster_.judge_set().object(properties::kRepaired,
-                                  *cluster_.disks().damage().with_unfound_damage(),
-                                  "this machine neither rebuilds its store nor ends a scrub");
-    }
+    if (run_until([&] { return !late(); }, plan_.liveness_events_max)) return true;
+    if (is_cut_short()) return false;
+    cluster_.judge_set().object(
+        properties::kRepaired, *late(), "this machine neither rebuilds its store nor ends a scrub");
     return false;
   }
 
   void end_repairs() {
-    if (!cluster_.disks().repairs().in_repair() || is_cut_short()) return;
+    const auto late = [&] { return cluster_.disks().repairs().in_repair(); };
+    if (!late() || is_cut_short()) return;
     heal(core_ | all_members());
-    if (run_until([&] { return !cluster_.disks().repairs().in_repair(); },
-                  plan_.liveness_events_max))
-      return;
+    if (run_until([&] { return !late(); }, plan_.liveness_events_max)) return;
     excuse_if_disks_were_lost();
     if (!is_cut_short())
-      cluster_.judge_set().object(properties::kRepaired,
-                                  *cluster_.disks().repairs().in_repair(),
-                                  "its repair does not end");
+      cluster_.judge_set().object(properties::kRepaired, *late(), "its repair does not end");
   }
 
   void check_first_attempts() {
