@@ -105,8 +105,12 @@ tl::expected<toml::table, ConfigErrors> parse_toml(std::string_view text, const 
   try {
     return toml::parse(text, file);
   } catch (const toml::parse_error& error) {
-    std::string why = "is not valid TOML: " + with_advice(error);
-    return tl::unexpected(ConfigErrors{{file, error.source().begin.line, "", std::move(why)}});
+    const std::uint32_t line = error.source().begin.line;
+    // The parser quotes what it has met, which may be a part of the key.
+    const std::string why = is_line_of_pem(text, line)
+                                ? "put the PEM text between two lines with three quotes"
+                                : with_advice(error);
+    return tl::unexpected(ConfigErrors{{file, line, "", "is not valid TOML: " + why}});
   }
 }
 
