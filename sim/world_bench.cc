@@ -38,7 +38,7 @@ class Ponger final : public Process {
 
 class PongNodeFactory final : public NodeFactory {
  public:
-  std::unique_ptr<Process> boot(NodeId node, const Ports& ports, leveldb::Env&) override {
+  std::unique_ptr<Process> boot(NodeId node, const Ports& ports, Files&) override {
     return std::make_unique<Ponger>(node, ports);
   }
 

@@ -67,6 +67,7 @@ bool tells_of_repairs(const Survey& found, const std::vector<protocol_client::No
       repaired += (repaired.empty() ? " " : ", ") + std::to_string(int{row.member.id.value});
   }
   const auto names_all = [&](const protocol_client::Notice& notice) {
+    // lint: allow(error-text) this judges what the operator is told
     return notice.text.find(repaired + " found damage") != std::string::npos;
   };
   const auto count = std::ranges::count(notices, "damage", &protocol_client::Notice::topic);
@@ -191,6 +192,7 @@ LastFailure LastCommands::change_settings() {
                        (newcomer_ == NodeId{} || operator_.add(newcomer_, 1, NodeId{}));
   if (is_done) return {};
   LastFailure failure = failed_command();
+  // lint: allow(error-text) this operator cancels the change only if the message advises it
   if (failure.text.find("cancel the change, and add it again") != std::string::npos)
     operator_.cancel();
   return failure;

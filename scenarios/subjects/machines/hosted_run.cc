@@ -13,6 +13,10 @@ namespace {
 
 constexpr const char* kFolder = "/state";
 
+// A member stays down for this time after the simulator has crashed it at a crash point, a place
+// that the user's code marks with Host::moment().
+constexpr Duration kDown = Duration::milliseconds(20);
+
 // Returns true if the planned crash `strike` fires at the crash point named `moment`.  Strike 1
 // fires at any name, and each higher number at a third of the names, chosen by hash.  So a frequent
 // crash point does not attract every crash, and a crash still fires at the same name after earlier
