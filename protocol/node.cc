@@ -157,7 +157,9 @@ ChangeResult Node::mark_moved(NodeId member, const std::string& address, Instant
   const std::uint64_t version = members_.version();
   const auto reply = standing_query_.ask(address, deadline);
   if (!reply || reply->id != member || !reply->lineage || version != members_.version())
-    return {.failure = Failure::kDeadline, .why = address + " does not answer as a voting member"};
+    return {.failure = Failure::kDeadline,
+            .why = address + " does not answer as a voting member",
+            .is_machine_silent = true};
   if (!witness_.mark(member, *reply->lineage)) {
     return {.failure = Failure::kBadMembers,
             .why = address + " has an older copy of the directory of member " +

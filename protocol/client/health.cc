@@ -58,9 +58,7 @@ std::string why_unready(const MemberStatus& status, const Branch& branch) {
   // It only serves readers, so it is ready unless it is stale.
   if (branch.depth > 0) return staleness.empty() ? status.refuses_clients : staleness;
   // A listener has the status EMPTY whatever it has learned, so that word would mislead.
-  // lint: allow(error-text) members do not send Branch::is_listener
-  if (status.status == Status::kEmpty && status.waits_for.starts_with("this machine is a listener"))
-    return status.waits_for;
+  if (status.status == Status::kEmpty && branch.is_listener) return status.waits_for;
   if (status.status != Status::kVoting) {
     return std::string(status_name(status.status)) + ": " + status.waits_for;
   }

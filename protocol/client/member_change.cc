@@ -42,9 +42,7 @@ class MemberChange {
         return follow();
       // While the first member list of a change is still being written, no list shows the change.
       // The change that the refusal speaks of may then be this very one, so the call waits.
-      const bool is_early =
-          // lint: allow(error-text) members do not send the cause of an error
-          list_.goal.empty() && failed.text == "another change of the members is under way";
+      const bool is_early = list_.goal.empty() && failed.cause == ErrorCause::kChangeBeginning;
       const bool may_pass = has_changed || is_early || failed.kind == ErrorKind::kNewcomerWaits ||
                             is_temporary_error(failed.kind) || failed.kind == ErrorKind::kUnknown;
       // A request that is sent just before the timeout may fail with another error text for lack of
@@ -145,12 +143,8 @@ class MemberChange {
 }  // namespace
 
 void ChangeWait::adapt_to(const Failed& failed) {
-  // More time helps only if a machine "does not answer" yet.  If the machine is down, the error
-  // says "cannot be reached" instead.
-  if (failed.kind != ErrorKind::kNewcomerWaits ||
-      // lint: allow(error-text) members do not send the cause of an error
-      failed.text.find(" does not answer") == std::string::npos)
-    return;
+  // More time helps only if a machine has not answered yet, and not if it is known to be down.
+  if (failed.cause != ErrorCause::kMachineSilent) return;
   raised_ = std::min(std::max(control_.request_timeout, raised_) * 2, control_.request_timeout_max);
 }
 

@@ -98,7 +98,9 @@ ChangeResult Changer::change(std::vector<ListedMember> goal,
     return {.failure = Failure::kBusy, .why = "the members have changed in the meantime"};
   }
   if (stepping_ || (open == OpenGoal::kStays && !list.goal.empty())) {
-    return {.failure = Failure::kBusy, .why = "another change of the members is under way"};
+    return {.failure = Failure::kBusy,
+            .why = "another change of the members is under way",
+            .is_other_change = true};
   }
   if (list.goal.empty() && has_reached(goal)) return {};
   list.goal = std::move(goal);
@@ -183,7 +185,9 @@ ChangeResult Changer::begin(MemberList& list, Duration patience) {
     }
     if (step.kind != MemberStep::Kind::kWait) return take(std::move(step), list);
     if (w_.scheduler.now() >= deadline || !coordinator_.elected()) {
-      return {.failure = Failure::kDeadline, .why = std::move(step.why)};
+      return {.failure = Failure::kDeadline,
+              .why = std::move(step.why),
+              .is_machine_silent = std::ranges::any_of(statuses, &MachineStatus::may_be_slow)};
     }
     const NotedWait wait(w_.scheduler, "until it can begin");
     w_.scheduler.sleep_for(w_.options.resend_min);

@@ -106,6 +106,7 @@ MachineStatus Newcomers::status_of_machine(const ListedMember& newcomer,
   MachineStatus standing{.id = newcomer.id, .directory = newcomer.directory};
   if (!visit.reply) {
     standing.silent = true;
+    standing.may_be_slow = visit.ended.empty();
     standing.why = visit.ended.empty() ? "does not answer" : "cannot be reached: " + visit.ended;
   } else if (!never_voted(*visit.reply)) {
     standing.why =

@@ -120,7 +120,7 @@ class AddressGuard::Check {
     if (list_.members_version() < change().version || list_.format < change().format)
       return try_again("this member has an older list");
     const auto goal = wanted_members(list_, change(), {});
-    if (!goal) return refuse(goal.error());
+    if (!goal) return refuse(goal.error().text);
     machines_ = {*std::ranges::find(*goal, change().moved->id, &ListedMember::id)};
     call_as_non_voter();
   }
@@ -150,7 +150,8 @@ class AddressGuard::Check {
       return fail({.kind = ErrorKind::kNotCoordinator,
                    .text = "nothing was changed: " + machine_text(*coordinator) +
                            " coordinates, as far as this member knows",
-                   .coordinator = coordinator});
+                   .coordinator = coordinator,
+                   .cause = ErrorCause::kOtherCoordinator});
     }
     if (node_.image().metadata().status != Status::kVoting) {
       return fail(failed_write(Failure::kNotVoting));
@@ -336,14 +337,17 @@ class AddressGuard::Check {
     if (!change().needs_no_quorum() && (!node_.coordinating() || machines_.empty())) {
       return fail({.kind = ErrorKind::kDeadline,
                    .text = "nothing was changed: this member knows of no coordinator; check that "
-                           "a quorum of members is up"});
+                           "a quorum of members is up",
+                   .cause = ErrorCause::kNoCoordinator});
     }
     std::string text = waits_for_.empty() ? called_ + " does not answer" : waits_for_;
     if (!machines_.empty() && is_move()) {
       text += "; " + machine_text(machine().id) +
               " has to run at both addresses first: check them, and its file";
     }
-    fail({.kind = ErrorKind::kNewcomerWaits, .text = terminal_text(text)});
+    fail({.kind = ErrorKind::kNewcomerWaits,
+          .text = terminal_text(text),
+          .cause = waits_for_.empty() ? ErrorCause::kMachineSilent : ErrorCause::kNone});
   }
 
   void refuse_wrong_machine(const std::string& who) {

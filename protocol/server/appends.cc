@@ -25,7 +25,8 @@ std::optional<Failed> refusal_of_after(const Node& node,
     return Failed{.kind = ErrorKind::kNotReady,
                   .text = "`after` is " + std::to_string(request.after->value) +
                           ", which is beyond the end of the log; use a position that this cluster "
-                          "has reported"};
+                          "has reported",
+                  .cause = ErrorCause::kAfterBeyondEnd};
   }
   const RestoreGaps& gaps = node.members().gaps();
   const Position floor = std::max(image.begin().position, image.keys().complete_from());
@@ -40,7 +41,8 @@ std::optional<Failed> refusal_of_after(const Node& node,
                     std::to_string(gaps.position_of(floor.previous()).value) +
                     ": look for it there, unless those are truncated",
                 .position = gaps.position_of(image.first_missing(Position{}).previous()),
-                .is_too_old = true};
+                .is_too_old = true,
+                .cause = ErrorCause::kAppendTooOld};
 }
 
 AppendOutcome outcome_with(Failed failed) {

@@ -292,7 +292,9 @@ void ClientConnections::take(Caller& caller, const Frame& frame) {
   if (!has_place_for(caller, *request)) {
     const std::string why =
         "too many readers at this member: read from another one, or raise its limit of open files";
-    return caller.dismiss({request->id, Failed{.kind = ErrorKind::kOverloaded, .text = why}}, why);
+    const Failed failed{
+        .kind = ErrorKind::kOverloaded, .text = why, .cause = ErrorCause::kTooManyReaders};
+    return caller.dismiss({request->id, failed}, why);
   }
   request->peer = caller.peer();
   request->polls = caller.polls(*request);
@@ -333,7 +335,8 @@ void ClientConnections::start(std::uint64_t number, Request request, Instant dea
   if (winding_down_) {
     return reply({id,
                   Failed{.kind = ErrorKind::kStopping,
-                         .text = "this member is shutting down; ask another one"}});
+                         .text = "this member is shutting down; ask another one",
+                         .cause = ErrorCause::kShuttingDown}});
   }
   handle_(std::move(request), std::move(reply));
 }

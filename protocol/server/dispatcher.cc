@@ -84,17 +84,19 @@ std::optional<Failed> Dispatcher::staleness() const {
   return Failed{.kind = ErrorKind::kNotReady,
                 .text = "this machine is " +
                         protocol_client::out_of_touch_text(node_.feeds().age()) +
-                        "; go on at the same position at another machine"};
+                        "; go on at the same position at another machine",
+                .cause = ErrorCause::kOutOfTouch};
 }
 
 // These refusals depend on the connections to other members.  RequestHandler must not decide them,
 // because it can be replayed from a recording of its inputs, which lacks the connections.
 std::optional<Failed> Dispatcher::refusal_of(const Request& request) const {
   if (!node_.is_ready()) {
-    return Failed{.kind = ErrorKind::kNotReady,
-                  .text = node_.is_open()
-                              ? "this member is starting, and waits for the others; retry"
-                              : "this member is still opening its directory; retry"};
+    return Failed{
+        .kind = ErrorKind::kNotReady,
+        .text = node_.is_open() ? "this member is starting, and waits for the others; retry"
+                                : "this member is still opening its directory; retry",
+        .cause = node_.is_open() ? ErrorCause::kWaitsForOthers : ErrorCause::kOpensDirectory};
   }
   if (request.polls) return staleness();
   // The client has an answer from a state that a restore has lost.  Its watch would wait for the
@@ -125,7 +127,8 @@ std::optional<Failed> Dispatcher::refusal_of(const Request& request) const {
       .kind = ErrorKind::kNotVoting,
       .text = "member " + std::to_string(int{hand_over->to.value}) +
               " cannot take over: it is down, cut off or does not vote; name another member",
-      .coordinator = options.self};
+      .coordinator = options.self,
+      .cause = ErrorCause::kSuccessorAbsent};
 }
 
 void Dispatcher::handle(Request request, Reply reply) {
@@ -141,7 +144,8 @@ void Dispatcher::enqueue(PendingRequest pending) {
   if (requests_ >= limits_.requests_max) {
     return pending.reply({pending.request.id,
                           Failed{.kind = ErrorKind::kOverloaded,
-                                 .text = "too many requests in progress on this member; retry"}});
+                                 .text = "too many requests in progress on this member; retry",
+                                 .cause = ErrorCause::kTooManyRequests}});
   }
   ++requests_;
   if (entries_in(pending.request) > 0) {

@@ -149,7 +149,8 @@ void Forwarder::enqueue(Request request, Dispatcher::Reply reply) {
   if (entries >= settings_.writes_max) {
     return reply({request.id,
                   Failed{.kind = ErrorKind::kOverloaded,
-                         .text = "too many requests in progress on this member; retry"}});
+                         .text = "too many requests in progress on this member; retry",
+                         .cause = ErrorCause::kTooManyRequests}});
   }
   const Instant deadline = deadline_of(request, context_.loop.now());
   request.forward = false;
@@ -179,13 +180,13 @@ void Forwarder::expire() {
   };
   for (const std::uint64_t number : numbers_of(writes_, is_late)) {
     const Write& write = writes_.at(number);
-    finish(
-        number,
-        write.is_sent
-            ? unknown("no answer in time")
-            : write.refusal.value_or(Failed{
-                  .kind = ErrorKind::kDeadline,
-                  .text = "nothing written: this member did not reach the coordinator in time"}));
+    finish(number,
+           write.is_sent
+               ? unknown("no answer in time")
+               : write.refusal.value_or(Failed{
+                     .kind = ErrorKind::kDeadline,
+                     .text = "nothing written: this member did not reach the coordinator in time",
+                     .cause = ErrorCause::kNotForwarded}));
   }
 }
 
@@ -483,7 +484,8 @@ Failed Forwarder::unknown(const std::string& why) const {
           .text =
               "outcome unknown: the entry may already be in the log, or may still be added: it "
               "was passed on to member " +
-              std::to_string(int{target_.value}) + ": " + why};
+              std::to_string(int{target_.value}) + ": " + why,
+          .cause = ErrorCause::kLostAfterForwarding};
 }
 
 Failed Forwarder::not_coordinator(std::optional<NodeId> coordinator, const std::string& why) const {

@@ -100,14 +100,16 @@ std::optional<Failed> Leadership::lead(Instant deadline) {
     return Failed{.kind = ErrorKind::kDeadline,
                   .text =
                       "nothing written: this member knows of no coordinator; check that a quorum "
-                      "of members is up"};
+                      "of members is up",
+                  .cause = ErrorCause::kNoCoordinator};
   }
   if (node_.coordinating()) return std::nullopt;
   const NodeId coordinator = *node_.coordinator();
   return Failed{.kind = ErrorKind::kNotCoordinator,
                 .text = "nothing written: member " + std::to_string(int{coordinator.value}) +
                         " coordinates, as far as this member knows",
-                .coordinator = coordinator};
+                .coordinator = coordinator,
+                .cause = ErrorCause::kOtherCoordinator};
 }
 
 }  // namespace holdfast::protocol_server

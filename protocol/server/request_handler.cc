@@ -77,7 +77,10 @@ std::optional<Failed> refusal_in(const ChangeResult& result) {
   if (result.failure == Failure::kNewMembers) return std::nullopt;
   const bool waits = result.failure == Failure::kDeadline;
   return Failed{.kind = waits ? ErrorKind::kNewcomerWaits : ErrorKind::kChangeRefused,
-                .text = result.why};
+                .text = result.why,
+                .cause = result.is_machine_silent ? ErrorCause::kMachineSilent
+                         : result.is_other_change ? ErrorCause::kChangeBeginning
+                                                  : ErrorCause::kNone};
 }
 
 ChangeResult raise_format(Node& node, std::uint32_t format, Instant deadline) {
@@ -98,7 +101,8 @@ std::optional<Failed> confirm_list(Log::Reader& reader, Duration timeout) {
   return Failed{
       .kind = ErrorKind::kDeadline,
       .text = "no quorum has confirmed the present settings, and nothing was changed; repeat it: " +
-              upto.error().text()};
+              upto.error().text(),
+      .cause = ErrorCause::kSettingsUnconfirmed};
 }
 
 std::string why_no_vote(const Node& node) {
@@ -236,11 +240,13 @@ std::optional<Failed> RequestHandler::refusal_of_entry(const StartingRequest& st
                 "there, or truncate the log" +
                 (hold == nullptr ? ""
                                  : ", which the hold " + hold->name + " keeps from position " +
-                                       std::to_string(hold->from.value) + " on")};
+                                       std::to_string(hold->from.value) + " on"),
+        .cause = ErrorCause::kNoDiskSpace};
   }
   if (starting.wall_ms == StartingRequest::kTimeUnknown) {
     return Failed{.kind = ErrorKind::kNotReady,
-                  .text = "nothing written: this member has only just been elected; retry"};
+                  .text = "nothing written: this member has only just been elected; retry",
+                  .cause = ErrorCause::kJustElected};
   }
   return std::nullopt;
 }
@@ -318,7 +324,8 @@ RequestHandler::Answer RequestHandler::answer(const HandOverRequest& request, In
   if (!node_.members().contains(request.to)) {
     return Failed{
         .kind = ErrorKind::kBadRequest,
-        .text = "member " + std::to_string(int{request.to.value}) + " is not in this cluster"};
+        .text = "member " + std::to_string(int{request.to.value}) + " is not in this cluster",
+        .cause = ErrorCause::kNoSuchSuccessor};
   }
   if (auto failed = leadership_.lead(deadline)) return std::move(*failed);
   if (request.to == self) {
@@ -406,7 +413,7 @@ RequestHandler::Answer RequestHandler::answer(const ChangeMembersRequest& reques
   if (finishes && !now.goal.empty() && progress_of(request, members()) == ChangeProgress::kDone)
     return members();
   auto goal = wanted_members(now, request, node_.change_waits_for());
-  if (!goal) return Failed{.kind = ErrorKind::kChangeRefused, .text = goal.error()};
+  if (!goal) return std::move(goal.error());
   const bool replaces =
       request.instead || request.purpose == ChangeMembersRequest::Purpose::kCancel;
   ChangeResult result = node_.change_members(std::move(*goal),
@@ -427,7 +434,8 @@ RequestHandler::Answer RequestHandler::answer(const ChangeMembersRequest& reques
                 .text =
                     "outcome unknown: the members may have changed, or may still change; see "
                     "`holdfast member list`: " +
-                    std::string(failure_text(result.failure))};
+                    std::string(failure_text(result.failure)),
+                .cause = ErrorCause::kChangeOpen};
 }
 
 // --- machines without a vote
@@ -443,6 +451,7 @@ Branch RequestHandler::branch() const {
                 .places = static_cast<std::uint32_t>(options.feeds_max),
                 .format_max = kNewestFormat};
   if (listener.listens()) {
+    branch.is_listener = true;
     branch.upstream = listener.upstream();
     if (branch.upstream) branch.depth = static_cast<std::uint32_t>(listener.path().size() + 1);
     if (!branch.upstream) branch.waits_for = listener.refused_for();
@@ -459,13 +468,15 @@ RequestHandler::Answer RequestHandler::answer(const ListenersRequest&, Instant) 
 RequestHandler::Answer RequestHandler::answer(const KickListenerRequest& request, Instant) {
   if (node_.kick_listener(request.address)) return branch();
   return Failed{.kind = ErrorKind::kBadRequest,
-                .text = request.address + " does not learn from this machine"};
+                .text = request.address + " does not learn from this machine",
+                .cause = ErrorCause::kNotItsListener};
 }
 
 RequestHandler::Answer RequestHandler::answer(const ResetUpstreamsRequest& request, Instant) {
   if (!node_.listener().listens()) {
     return Failed{.kind = ErrorKind::kBadRequest,
-                  .text = "this machine is a member; only those without a vote learn from others"};
+                  .text = "this machine is a member; only those without a vote learn from others",
+                  .cause = ErrorCause::kNotAListener};
   }
   for (const std::string& upstream : request.upstreams) {
     if (upstream == node_.options().address) {
@@ -615,8 +626,7 @@ RequestHandler::Answer RequestHandler::answer(const RetentionRequest& request,
   Retention kept = retention();
   Access access = node_.members().describe().access;
   if (request.purpose == Purpose::kShow) {
-    std::string why = apply(request, kept);
-    if (!why.empty()) return Failed{.kind = ErrorKind::kBadRequest, .text = std::move(why)};
+    if (auto refusal = apply(request, kept)) return std::move(*refusal);
   }
   if (carries_out && pinned()) kept.holds.push_back({"backup", *pinned()});
   const std::uint64_t now_ms = carries_out ? request.now_ms : starting.wall_ms;
@@ -654,7 +664,8 @@ std::optional<Position> RequestHandler::pinned() const {
 RequestHandler::Answer RequestHandler::pin(const Retention::Hold& wanted, Instant deadline) {
   if (!pins_.set(wanted, node_.scheduler().now())) {
     return Failed{.kind = ErrorKind::kBadRequest,
-                  .text = "too many backups are running, or the name of this one is too long"};
+                  .text = "too many backups are running, or the name of this one is too long",
+                  .cause = ErrorCause::kTooManyBackups};
   }
   // confirm_list() waits for any truncation that began before this backup protected its positions,
   // so that the reported beginning of the log is final.
@@ -665,8 +676,8 @@ RequestHandler::Answer RequestHandler::pin(const Retention::Hold& wanted, Instan
 std::optional<Failed> RequestHandler::change_retention(const RetentionRequest& request,
                                                        const StartingRequest& starting) {
   const Instant deadline = starting.deadline;
-  const auto refuse = [](ErrorKind kind, std::string why) {
-    return Failed{.kind = kind, .text = std::move(why)};
+  const auto refuse = [](ErrorKind kind, std::string why, ErrorCause cause = ErrorCause::kNone) {
+    return Failed{.kind = kind, .text = std::move(why), .cause = cause};
   };
   std::optional<Failed> refusal;
   const auto edit = [&](MemberList& list) {
@@ -703,9 +714,13 @@ std::optional<Failed> RequestHandler::change_retention(const RetentionRequest& r
     // These failures occur before the new list is proposed, so nothing was changed.
     if (changed.failure == Failure::kNotElected || changed.failure == Failure::kBusy ||
         !changed.why.empty()) {
-      return refuse(ErrorKind::kDeadline, "nothing was changed; repeat it: " + why);
+      return refuse(ErrorKind::kDeadline,
+                    "nothing was changed; repeat it: " + why,
+                    ErrorCause::kSettingsUnchanged);
     }
-    return refuse(ErrorKind::kUnknown, "the change is not confirmed; repeat it: " + why);
+    return refuse(ErrorKind::kUnknown,
+                  "the change is not confirmed; repeat it: " + why,
+                  ErrorCause::kSettingsOpen);
   }
   if (!holds) return std::nullopt;
   // The new hold keeps positions from being truncated, but a truncation that began earlier may have
@@ -715,7 +730,9 @@ std::optional<Failed> RequestHandler::change_retention(const RetentionRequest& r
                   "the hold is not confirmed; repeat it: " + upto.error().text());
   }
   if (is_left()) return std::nullopt;
-  return refuse(ErrorKind::kUnknown, too_late("; the hold is set, and keeps the rest").text);
+  return refuse(ErrorKind::kUnknown,
+                too_late("; the hold is set, and keeps the rest").text,
+                ErrorCause::kHoldTooLate);
 }
 
 }  // namespace holdfast::protocol_server

@@ -17,7 +17,8 @@ Failed lacks_service(const Node& node) {
   return {.kind = node.coordinator() ? ErrorKind::kBadRequest : ErrorKind::kNotReady,
           .text = "nothing was done: the machine at " + node.options().client_address +
                   " runs no service; start it with the service's own program, or use `holdfast "
-                  "append` and `holdfast read` for a plain log"};
+                  "append` and `holdfast read` for a plain log",
+          .cause = ErrorCause::kNoService};
 }
 
 std::string exceeds_entries(std::size_t bytes, std::size_t bytes_max) {
@@ -68,14 +69,16 @@ std::optional<Failed> RequestHandler::refusal_by_program(const Request& request)
     return Failed{.kind = ErrorKind::kBadRequest,
                   .text = "nothing written: this log belongs to a " + program +
                           (service_ != nullptr ? "; send it a command with `holdfast submit`"
-                                               : "; write through the program that contains it")};
+                                               : "; write through the program that contains it"),
+                  .cause = ErrorCause::kLogOfProgram};
   }
   const auto* const retention = std::get_if<RetentionRequest>(&request.body);
   if (retention == nullptr || (retention->age_ms.value_or(0) | retention->bytes.value_or(0)) == 0)
     return std::nullopt;
   return Failed{.kind = ErrorKind::kBadRequest,
                 .text = "nothing was changed: this log takes no limits, because its " + program +
-                        " truncates it; `holdfast retention show` lists the holds that keep more"};
+                        " truncates it; `holdfast retention show` lists the holds that keep more",
+                .cause = ErrorCause::kLimitsOfProgram};
 }
 
 RequestHandler::Answer RequestHandler::answer(const SubmitRequest& request,
@@ -90,7 +93,8 @@ RequestHandler::Answer RequestHandler::answer(const SubmitRequest& request,
     const std::size_t room = bytes_max - std::min(bytes_max, overhead);
     return Failed{
         .kind = ErrorKind::kTooLarge,
-        .text = "nothing written: the command " + exceeds_entries(request.command->size(), room)};
+        .text = "nothing written: the command " + exceeds_entries(request.command->size(), room),
+        .cause = ErrorCause::kCommandTooLarge};
   }
   if (auto failed = refusal_of_entry(starting)) return std::move(*failed);
   if (service_->is_overloaded()) {

@@ -25,7 +25,8 @@ void WaitingReads::add(PendingRequest read) {
   if (reads_.size() >= reads_max_) {
     return read.reply({read.request.id,
                        Failed{.kind = ErrorKind::kOverloaded,
-                              .text = "too many reads are waiting for new entries; retry"}});
+                              .text = "too many reads are waiting for new entries; retry",
+                              .cause = ErrorCause::kTooManyWaitingReads}});
   }
   const Instant deadline = loop_.now() + read.request.patience;
   reads_.push_back({std::move(read), deadline});
@@ -64,7 +65,8 @@ void WaitingReads::check() {
           {request.id,
            Failed{.kind = ErrorKind::kNotCaughtUp,
                   .text = "position " + std::to_string(wanted.value) + " was not learned in time",
-                  .position = wanted}});
+                  .position = wanted,
+                  .cause = ErrorCause::kNotLearnedInTime}});
     } else {
       earliest = std::min(earliest, read.deadline);
       reads_.push_back(std::move(read));

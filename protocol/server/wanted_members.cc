@@ -9,10 +9,11 @@ namespace holdfast::protocol_server {
 namespace {
 
 using ChangePurpose = ChangeMembersRequest::Purpose;
-using Wanted = tl::expected<std::vector<ListedMember>, std::string>;
+using Wanted = tl::expected<std::vector<ListedMember>, Failed>;
 
-tl::unexpected<std::string> refuse(std::string why) {
-  return tl::unexpected(std::move(why));
+tl::unexpected<Failed> refuse(std::string why, ErrorCause cause = ErrorCause::kNone) {
+  return tl::unexpected(
+      Failed{.kind = ErrorKind::kChangeRefused, .text = std::move(why), .cause = cause});
 }
 
 std::string ids_of(const std::vector<ListedMember>& members) {
@@ -46,12 +47,14 @@ Wanted with_address(std::vector<ListedMember> goal, const ListedClient& moved) {
   const auto member = std::ranges::find(goal, moved.id, &ListedMember::id);
   if (member == goal.end()) {
     return refuse("there is no member " + std::to_string(moved.id.value) + "; the members are " +
-                  ids_of(goal));
+                      ids_of(goal),
+                  ErrorCause::kNoSuchMember);
   }
   for (const std::string& address : {moved.address, moved.client_address})
     if (const auto parsed = Address::parse(address); !parsed) return refuse(parsed.error());
   if (moved.address == moved.client_address) {
-    return refuse(moved.address + " is named twice: members and clients need a port each");
+    return refuse(moved.address + " is named twice: members and clients need a port each",
+                  ErrorCause::kOnePortTwice);
   }
   for (const ListedMember& other : goal) {
     for (const std::string& address : {moved.address, moved.client_address}) {
@@ -103,7 +106,8 @@ Wanted with_changes(const MemberList& now, const ChangeMembersRequest& request) 
       goal.erase(leaver);
     } else if (!is_repeated || now.known.of(id) == Incarnation{}) {
       return refuse("there is no member " + std::to_string(id.value) + "; the members are " +
-                    ids_of(now.members));
+                        ids_of(now.members),
+                    ErrorCause::kNoSuchMember);
     }
   }
   for (std::string& address : newcomers)
@@ -119,7 +123,8 @@ Wanted wanted_members(const MemberList& now,
   if (request.version && *request.version != now.members_version()) {
     return refuse(
         "the members have changed since you looked: run `holdfast member list`, and "
-        "decide again");
+        "decide again",
+        ErrorCause::kMembersChanged);
   }
   if (request.purpose == ChangePurpose::kFinishUpgrade) {
     if (now.goal.empty()) return now.members;
@@ -135,11 +140,12 @@ Wanted wanted_members(const MemberList& now,
   Wanted goal =
       request.purpose == ChangePurpose::kCancel ? now.members : with_changes(now, request);
   if (!goal) return goal;
-  if (goal->empty()) return refuse("a log needs at least one member");
+  if (goal->empty()) return refuse("a log needs at least one member", ErrorCause::kNoMemberLeft);
   if (goal->size() == 2 && !request.two) {
     return refuse(
         "two members survive no loss, and are no safer than one: add or remove another one as "
-        "well, or repeat the command with --two");
+        "well, or repeat the command with --two",
+        ErrorCause::kTwoMembers);
   }
   return goal;
 }

@@ -28,42 +28,47 @@ bool is_name(const std::string& name) {
          });
 }
 
-std::string apply_limits(const RetentionRequest& request, Retention& retention) {
+Failed bad_setting(std::string why, ErrorCause cause = ErrorCause::kNone) {
+  return {.kind = ErrorKind::kBadRequest, .text = std::move(why), .cause = cause};
+}
+
+std::optional<Failed> apply_limits(const RetentionRequest& request, Retention& retention) {
   const std::uint64_t age_ms = request.age_ms.value_or(retention.age_ms);
   const std::uint64_t bytes = request.bytes.value_or(retention.bytes);
   if (age_ms != 0 && (age_ms < kAgeMinMs || age_ms > kRetentionAgeMaxMs)) {
-    return "the age must be between 1s and 36500d";
+    return bad_setting("the age must be between 1s and 36500d", ErrorCause::kBadAge);
   }
-  if (bytes != 0 && bytes < kBytesMin) return "the size must be at least 1MiB";
+  if (bytes != 0 && bytes < kBytesMin)
+    return bad_setting("the size must be at least 1MiB", ErrorCause::kBadSize);
   retention.age_ms = age_ms;
   retention.bytes = bytes;
   if (request.age_ms || request.bytes) std::erase(retention.holds, restored_hold());
-  return "";
+  return std::nullopt;
 }
 
 // This name is recorded as the author of a change of settings, or as the owner of a claim against
 // truncation (a hold), if the request came with a member's TLS certificate.
 constexpr const char* kByMember = "(a member)";
 
-std::string apply_roles(const RoleTable& wanted, MemberList& list) {
+std::optional<Failed> apply_roles(const RoleTable& wanted, MemberList& list) {
   RoleTable& roles = list.access.roles;
   if (wanted.empty()) roles.clear();
   for (const auto& [role, names] : wanted) {
     if (std::ranges::count(kRoleNames, role) == 0)
-      return "the roles are read, append, truncate and administer";
+      return bad_setting("the roles are read, append, truncate and administer",
+                         ErrorCause::kNoSuchRole);
     roles[role] = names;
   }
   std::size_t bytes = 0;
   for (const auto& [role, names] : roles) {
     for (const std::string& name : names) {
       if (name.empty() || name.size() > Access::kNameBytesMax)
-        return "the name of a client has 1 to 256 bytes";
+        return bad_setting("the name of a client has 1 to 256 bytes", ErrorCause::kBadClientName);
       bytes += name.size();
     }
   }
-  return bytes > Access::kTableBytesMax
-             ? "the names of all roles exceed 16 KiB; let clients share a name"
-             : "";
+  if (bytes <= Access::kTableBytesMax) return std::nullopt;
+  return bad_setting("the names of all roles exceed 16 KiB; let clients share a name");
 }
 
 // Returns the table that allows a client exactly what both tables allow it.
@@ -90,27 +95,29 @@ RoleTable allowed_by_both(RoleTable one, RoleTable other) {
 // Copies the roles of the configuration file into the log, unless that has been done before.  Until
 // now a request had to be allowed both by the file and by any roles in the log.  So the log gets
 // only what both allow, and no client gains a right.
-std::string apply_first_roles(const RetentionRequest& request, MemberList& list) {
+std::optional<Failed> apply_first_roles(const RetentionRequest& request, MemberList& list) {
   Access& access = list.access;
-  if (has_first_roles(access)) return "";
+  if (has_first_roles(access)) return std::nullopt;
   access.authors[kFirstRoles] = {kByMember, request.now_ms};
   return apply_roles(
       access.roles.empty() ? request.roles : allowed_by_both(access.roles, request.roles), list);
 }
 
-std::string apply_revocations(const RetentionRequest& request, MemberList& list) {
+std::optional<Failed> apply_revocations(const RetentionRequest& request, MemberList& list) {
   KeyNames& revoked = list.access.revoked;
   for (const auto& [key, name] : request.keys) {
-    if (!is_key_fingerprint(key)) return "the fingerprint of a key has 64 hexadecimal digits";
+    if (!is_key_fingerprint(key))
+      return bad_setting("the fingerprint of a key has 64 hexadecimal digits");
     if (request.purpose == Purpose::kAdmit) {
       revoked.erase(key);
     } else {
       revoked.try_emplace(key, name.substr(0, Retention::kNameBytesMax));
     }
   }
-  if (revoked.size() <= Access::kRevokedMax) return "";
-  return "the log keeps at most 256 revocations; take back those of expired certificates with "
-         "`holdfast revoke --undo`";
+  if (revoked.size() <= Access::kRevokedMax) return std::nullopt;
+  return bad_setting(
+      "the log keeps at most 256 revocations; take back those of expired certificates with "
+      "`holdfast revoke --undo`");
 }
 
 std::optional<Failed> refusal_by_owner(const Request& request, const Access& access) {
@@ -123,7 +130,8 @@ std::optional<Failed> refusal_by_owner(const Request& request, const Access& acc
       .kind = ErrorKind::kNotAllowed,
       .text = "nothing was done: the hold " + owner->first + " belongs to " +
               terminal_text(owner->second) +
-              "; use another name, or the certificate of that client or of an administrator"};
+              "; use another name, or the certificate of that client or of an administrator",
+      .cause = ErrorCause::kHoldOfAnother};
 }
 
 void note_author(const Access::Author& author, const MemberList& before, MemberList& list) {
@@ -158,13 +166,15 @@ Retention::Hold restored_hold() {
   return {.name = "restored", .from = Position{0}};
 }
 
-std::string apply(const RetentionRequest& request, Retention& retention) {
-  if (request.purpose == Purpose::kCarryOut) return "";
+std::optional<Failed> apply(const RetentionRequest& request, Retention& retention) {
+  if (request.purpose == Purpose::kCarryOut) return std::nullopt;
   if (request.purpose == Purpose::kShow || request.purpose == Purpose::kSet) {
     return apply_limits(request, retention);
   }
   const Retention::Hold& wanted = request.hold;
-  if (!is_name(wanted.name)) return "the name of a hold has 1 to 64 letters, digits and . _ -";
+  if (!is_name(wanted.name))
+    return bad_setting("the name of a hold has 1 to 64 letters, digits and . _ -",
+                       ErrorCause::kBadHoldName);
   std::vector<Retention::Hold>& holds = retention.holds;
   const auto at = std::ranges::lower_bound(holds, wanted.name, {}, &Retention::Hold::name);
   const bool is_there = at != holds.end() && at->name == wanted.name;
@@ -175,10 +185,11 @@ std::string apply(const RetentionRequest& request, Retention& retention) {
   } else if (holds.size() < lowered(Limit::kHolds, Retention::kHoldsMax)) {
     holds.insert(at, wanted);
   } else {
-    return "the log has " + std::to_string(holds.size()) +
-           " holds, which is the limit; release one";
+    return bad_setting(
+        "the log has " + std::to_string(holds.size()) + " holds, which is the limit; release one",
+        ErrorCause::kTooManyHolds);
   }
-  return "";
+  return std::nullopt;
 }
 
 std::optional<Failed> apply_settings(const Request& request,
@@ -189,11 +200,11 @@ std::optional<Failed> apply_settings(const Request& request,
   if (auto refusal = refusal_by_list(before, request)) return refusal;
   if (auto refusal = refusal_by_owner(request, list.access)) return refusal;
   const bool sets_roles = body.purpose == Purpose::kSetRoles;
-  std::string why = sets_roles && body.now_ms != 0     ? apply_first_roles(body, list)
-                    : sets_roles                       ? apply_roles(body.roles, list)
-                    : body.purpose >= Purpose::kRevoke ? apply_revocations(body, list)
-                                                       : apply(body, list.retention);
-  if (!why.empty()) return Failed{.kind = ErrorKind::kBadRequest, .text = std::move(why)};
+  auto wrong = sets_roles && body.now_ms != 0     ? apply_first_roles(body, list)
+               : sets_roles                       ? apply_roles(body.roles, list)
+               : body.purpose >= Purpose::kRevoke ? apply_revocations(body, list)
+                                                  : apply(body, list.retention);
+  if (wrong) return wrong;
   const std::string name = request.client.value_or(kByMember).substr(0, Access::kNameBytesMax);
   note_author({name, now_ms}, *before, list);
   return std::nullopt;

@@ -18,9 +18,8 @@ inline constexpr const char* kFirstRoles = "first roles";
 // Returns true if the log alone decides about roles, and [roles] in files have no effect.
 bool has_first_roles(const Access& access);
 
-// Changes `retention` as `request` asks.  Returns "" on success, and otherwise the reason for
-// refusing the request.
-std::string apply(const RetentionRequest& request, Retention& retention);
+// Changes `retention` as `request` asks.  Returns nothing on success, and otherwise the refusal.
+std::optional<Failed> apply(const RetentionRequest& request, Retention& retention);
 
 // Like apply(), for all settings of `list`: also its roles and revocations, the owners of its
 // holds, and the record of who changed each setting.  `now_ms` is the Unix time.  A request

@@ -35,9 +35,11 @@ QueryRunner::Result QueryRunner::query(const QueryRequest& request, Instant dead
   if (request.consistency == Consistency::kLinearizable) {
     const auto upto = setup_.reader().barrier(deadline - setup_.now());
     if (!upto) {
-      return query_failure(
-          ErrorKind::kDeadline,
-          "this machine cannot confirm that it is current: " + upto.error().text());
+      auto failure =
+          query_failure(ErrorKind::kDeadline,
+                        "this machine cannot confirm that it is current: " + upto.error().text());
+      failure.value().cause = ErrorCause::kCannotConfirmRead;
+      return failure;
     }
     wanted = upto->value_or(Position{});
   }

@@ -142,14 +142,14 @@ backup::Record record_of(const BackupHead& head) {
 BackupResult<Retention> retention_of(const backup::Retention& stored) {
   using Purpose = RetentionRequest::Purpose;
   Retention retention;
-  std::string wrong = apply(
-      {.purpose = Purpose::kSet, .age_ms = stored.age_ms(), .bytes = stored.bytes()}, retention);
+  auto wrong = apply({.purpose = Purpose::kSet, .age_ms = stored.age_ms(), .bytes = stored.bytes()},
+                     retention);
   for (const backup::Retention::Hold& hold : stored.hold()) {
-    if (!wrong.empty()) break;
+    if (wrong) break;
     const Position from{std::min(hold.from(), Position::max().value)};
     wrong = apply({.purpose = Purpose::kHold, .hold = {hold.name(), from}}, retention);
   }
-  if (!wrong.empty()) return tl::unexpected(wrong);
+  if (wrong) return tl::unexpected(wrong->text);
   return retention;
 }
 

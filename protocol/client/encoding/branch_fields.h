@@ -78,6 +78,7 @@ inline void print(const Branch& in, client::Response& out) {
   client::Branch& branch = *out.mutable_branch();
   branch.set_member(in.member.value);
   branch.set_votes(in.votes);
+  if (in.is_listener) branch.set_is_listener(true);
   if (in.roles_digest) branch.set_roles_digest(*in.roles_digest);
   branch.set_format_max(in.format_max);
   if (in.upstream) branch.set_upstream(*in.upstream);
@@ -112,6 +113,7 @@ inline bool parse(const client::Branch& in, Response& out) {
                 .upstreams = {in.upstreams().begin(), in.upstreams().end()},
                 .places = in.places(),
                 .format_max = in.format_max()};
+  branch.is_listener = in.is_listener();
   if (in.has_roles_digest()) branch.roles_digest = in.roles_digest();
   if (in.has_upstream()) branch.upstream = in.upstream();
   if (in.has_learned()) branch.learned = Position{in.learned()};

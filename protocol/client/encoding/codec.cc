@@ -277,6 +277,8 @@ void print(const Failed& in, client::Failed& failed) {
   if (in.position) failed.set_position(in.position->value);
   if (in.coordinator) failed.set_coordinator(in.coordinator->value);
   if (in.is_too_old) failed.set_is_too_old(true);
+  if (in.cause != ErrorCause::kNone && in.cause <= kLastSentCause)
+    failed.set_cause(static_cast<std::uint32_t>(in.cause));
   if (in.gap) {
     failed.add_gap(in.gap->first.value);
     failed.add_gap(in.gap->last.value);
@@ -453,6 +455,8 @@ bool parse(const client::Failed& in, Response& out) {
   Failed failed{
       .kind = static_cast<ErrorKind>(in.kind()), .text = in.text(), .is_too_old = in.is_too_old()};
   if (in.has_position()) failed.position = Position{in.position()};
+  if (in.cause() <= static_cast<std::uint32_t>(kLastSentCause))
+    failed.cause = static_cast<ErrorCause>(in.cause());
   const auto gaps = gaps_of(in.gap());
   if (!gaps || gaps->list().size() > 1) return false;
   if (!gaps->empty()) failed.gap = gaps->list().front();
@@ -632,6 +636,12 @@ void leave_out_version_7(client::Response& message) {
     message.mutable_status()->clear_log_disk_bytes();
     message.mutable_status()->clear_backup_end();
     message.mutable_status()->clear_backup_age_ms();
+  }
+  if (message.has_branch()) message.mutable_branch()->clear_is_listener();
+  if (message.has_failed()) message.mutable_failed()->clear_cause();
+  if (message.has_appended()) {
+    for (client::Appended::Span& span : *message.mutable_appended()->mutable_spans())
+      if (span.has_failed()) span.mutable_failed()->clear_cause();
   }
   // An older client would take a lost position for one that is just being truncated, and would ask
   // again for ever.

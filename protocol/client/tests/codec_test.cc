@@ -380,6 +380,15 @@ TEST(ClientVersions, ThePreviousReleaseGetsNoFieldThatItWouldRefuse) {
   EXPECT_EQ(std::get<MemberStatus>(for_previous({1, status})), MemberStatus{.member = {1}});
   const Failed lost{.kind = ErrorKind::kTruncated, .gap = Interval{Position{3}, Position{5}}};
   EXPECT_EQ(std::get<Failed>(for_previous({1, lost})), Failed{.kind = ErrorKind::kBadRange});
+  const Failed silent{.kind = ErrorKind::kNewcomerWaits, .cause = ErrorCause::kMachineSilent};
+  EXPECT_EQ(std::get<Failed>(read_back(Response{1, silent}).body), silent);
+  EXPECT_EQ(std::get<Failed>(for_previous({1, silent})), Failed{.kind = silent.kind});
+  const Appended refused{{{Position{0}, std::make_shared<const Failed>(silent)}}};
+  EXPECT_EQ(std::get<Appended>(for_previous({1, refused})).outcomes.at(0).failed->cause,
+            ErrorCause::kNone);
+  const Branch listener{.is_listener = true};
+  EXPECT_TRUE(std::get<Branch>(read_back(Response{1, listener}).body).is_listener);
+  EXPECT_FALSE(std::get<Branch>(for_previous({1, listener})).is_listener);
 }
 
 }  // namespace

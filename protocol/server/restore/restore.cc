@@ -56,7 +56,7 @@ Retention retention_after_restore(const BackupRange& backup) {
   const RetentionRequest request{.purpose = RetentionRequest::Purpose::kHold, .hold = guard};
   const bool is_taken =
       std::ranges::count(retention.holds, guard.name, &Retention::Hold::name) != 0;
-  if (is_taken || !apply(request, retention).empty()) retention.age_ms = 0;
+  if (is_taken || apply(request, retention)) retention.age_ms = 0;
   return retention;
 }
 

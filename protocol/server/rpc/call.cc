@@ -15,7 +15,9 @@ bool is_awaited_at_shutdown(const Request& request) {
 }
 
 Failed stopping() {
-  return {.kind = ErrorKind::kStopping, .text = "this member is shutting down; ask another one"};
+  return {.kind = ErrorKind::kStopping,
+          .text = "this member is shutting down; ask another one",
+          .cause = ErrorCause::kShuttingDown};
 }
 
 }  // namespace
@@ -60,7 +62,8 @@ void RpcCall::stop() {
   if (!owes_outcome()) return fail(stopping());
   fail({.kind = ErrorKind::kUnknown,
         .text = "outcome unknown: the write may already be in the log, or may still be added: this "
-                "member is shutting down; repeat it at another one, an append with the same key"});
+                "member is shutting down; repeat it at another one, an append with the same key",
+        .cause = ErrorCause::kStoppedDuringCall});
 }
 
 void RpcCall::post(std::function<void()> happened) {

@@ -17,6 +17,10 @@ namespace {
 using ::testing::HasSubstr;
 using Purpose = RetentionRequest::Purpose;
 
+std::string refusal_of_applying(const RetentionRequest& request, Retention& retention) {
+  return apply(request, retention).value_or(Failed{}).text;
+}
+
 struct ToyLog {
   Position begin;
   Position end;
@@ -150,22 +154,23 @@ TEST(StampSearch, a_failed_read_is_no_answer) {
 
 TEST(WantedRetention, a_limit_that_is_not_named_stays) {
   Retention kept{.age_ms = 5000, .bytes = 1 << 20};
-  EXPECT_EQ(apply({.purpose = Purpose::kSet, .bytes = 0}, kept), "");
+  EXPECT_EQ(refusal_of_applying({.purpose = Purpose::kSet, .bytes = 0}, kept), "");
   EXPECT_EQ(kept, (Retention{.age_ms = 5000}));
-  EXPECT_THAT(apply({.purpose = Purpose::kSet, .age_ms = 9000, .bytes = 7}, kept),
+  EXPECT_THAT(refusal_of_applying({.purpose = Purpose::kSet, .age_ms = 9000, .bytes = 7}, kept),
               HasSubstr("1MiB"));
-  EXPECT_THAT(apply({.purpose = Purpose::kSet, .age_ms = 999}, kept), HasSubstr("1s"));
+  EXPECT_THAT(refusal_of_applying({.purpose = Purpose::kSet, .age_ms = 999}, kept),
+              HasSubstr("1s"));
   EXPECT_EQ(kept, (Retention{.age_ms = 5000}));
 }
 
 TEST(WantedRetention, a_limit_ends_the_hold_of_a_restore_and_no_other) {
   Retention kept{.age_ms = 1000, .holds = {restored_hold()}};
-  EXPECT_EQ(apply({.purpose = Purpose::kShow}, kept), "");
+  EXPECT_EQ(refusal_of_applying({.purpose = Purpose::kShow}, kept), "");
   EXPECT_EQ(kept.holds.size(), 1u);
-  EXPECT_EQ(apply({.purpose = Purpose::kSet, .age_ms = 1000}, kept), "");
+  EXPECT_EQ(refusal_of_applying({.purpose = Purpose::kSet, .age_ms = 1000}, kept), "");
   EXPECT_TRUE(kept.holds.empty());
   kept.holds = {{restored_hold().name, {5}}};
-  EXPECT_EQ(apply({.purpose = Purpose::kSet, .age_ms = 1000}, kept), "");
+  EXPECT_EQ(refusal_of_applying({.purpose = Purpose::kSet, .age_ms = 1000}, kept), "");
   EXPECT_EQ(kept.holds.size(), 1u);
 }
 
@@ -184,14 +189,14 @@ TEST(WantedRetention, an_unknown_role_is_refused) {
 TEST(WantedRetention, holds_are_sorted_moved_released_and_limited) {
   Retention kept;
   const auto hold = [&](const std::string& name, std::uint64_t from) {
-    return apply({.purpose = Purpose::kHold, .hold = {name, {from}}}, kept);
+    return refusal_of_applying({.purpose = Purpose::kHold, .hold = {name, {from}}}, kept);
   };
   EXPECT_EQ(hold("b", 1), "");
   EXPECT_EQ(hold("a", 9), "");
   EXPECT_EQ(hold("b", 4), "");
   EXPECT_EQ(kept.holds, (std::vector<Retention::Hold>{{"a", {9}}, {"b", {4}}}));
   for (int twice = 0; twice < 2; ++twice)
-    EXPECT_EQ(apply({.purpose = Purpose::kRelease, .hold = {"b", {}}}, kept), "");
+    EXPECT_EQ(refusal_of_applying({.purpose = Purpose::kRelease, .hold = {"b", {}}}, kept), "");
   EXPECT_EQ(kept.lowest_hold()->name, "a");
   for (const std::string& name : {std::string(), std::string("a b"), std::string(65, 'x')})
     EXPECT_THAT(hold(name, 1), HasSubstr("letters"));

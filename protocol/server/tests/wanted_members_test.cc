@@ -27,12 +27,12 @@ std::vector<std::string> addresses_of(const std::vector<ListedMember>& members) 
 
 std::string refusal(const MemberList& now, const ChangeMembersRequest& request) {
   const auto goal = wanted_members(now, request);
-  return goal ? "not refused" : goal.error();
+  return goal ? "not refused" : goal.error().text;
 }
 
 TEST(WantedMembers, others_come_and_go) {
   const auto goal = wanted_members(three(), {.version = 4, .add = {"d:1"}, .remove = {{2}}});
-  ASSERT_TRUE(goal) << goal.error();
+  ASSERT_TRUE(goal) << goal.error().text;
   EXPECT_THAT(addresses_of(*goal), ElementsAre("a:1", "c:1", "d:1"));
   EXPECT_EQ(goal->back().id, NodeId{}) << "the coordinator gives it one";
 }
@@ -43,7 +43,7 @@ TEST(WantedMembers, what_is_so_already_is_no_change) {
   EXPECT_THAT(refusal(now, replace), HasSubstr("there is no member 9"));
   now.known.raise(NodeId{9}, Incarnation{1});  // as when it left
   const auto goal = wanted_members(now, replace);
-  ASSERT_TRUE(goal) << goal.error();
+  ASSERT_TRUE(goal) << goal.error().text;
   EXPECT_EQ(*goal, three().members);
 }
 
@@ -64,12 +64,13 @@ TEST(WantedMembers, a_finish_during_a_change_is_told_what_the_change_waits_for) 
   const auto goal =
       wanted_members(now, {.purpose = ChangePurpose::kFinishUpgrade}, "member 1 is silent");
   ASSERT_FALSE(goal);
-  EXPECT_THAT(goal.error(), HasSubstr("leaves (member 1 is silent); wait for it or cancel it"));
+  EXPECT_THAT(goal.error().text,
+              HasSubstr("leaves (member 1 is silent); wait for it or cancel it"));
 }
 
 TEST(WantedMembers, a_member_moves_to_another_address) {
   const auto goal = wanted_members(three(), {.moved = ListedClient{{2}, "x:1", "x:2"}});
-  ASSERT_TRUE(goal) << goal.error();
+  ASSERT_TRUE(goal) << goal.error().text;
   EXPECT_THAT(addresses_of(*goal), ElementsAre("a:1", "x:1", "c:1"));
   EXPECT_EQ(goal->at(1).client_address, "x:2");
   EXPECT_THAT(refusal(three(), {.moved = ListedClient{{9}, "x:1", "x:2"}}),

@@ -14,10 +14,10 @@ add_custom_command(
 # Many runs, and their summary for people and for CI.
 holdfast_layer(sim_run PARSED tool
   HEADERS
-    summary.h campaign.h date.h plan_scorer.h guide.h ledger.h past.h points.h quarantine.h refusals.h report.h run.h seeds.h
+    summary.h campaign.h date.h plan_scorer.h guide.h ledger.h past.h points.h quarantine.h report.h run.h seeds.h
     soak.h fault_coverage.h feature_coverage.h targets.h
   SOURCES
-    summary.cc campaign.cc date.cc plan_scorer.cc guide.cc ledger.cc past.cc points.cc quarantine.cc refusals.cc report.cc
+    summary.cc campaign.cc date.cc plan_scorer.cc guide.cc ledger.cc past.cc points.cc quarantine.cc report.cc
     report_text.cc run.cc run_report.cc seeds.cc soak.cc fault_coverage.cc targets.cc ${generated}/point_places.h
     # Includes the headers of the core.
     NEXT_UNIT feature_coverage.cc

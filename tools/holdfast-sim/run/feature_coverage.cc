@@ -15,7 +15,6 @@
 #include "scenarios/cluster/cluster.h"
 #include "tools/holdfast-sim/base/service_text.h"
 #include "tools/holdfast-sim/base/text.h"
-#include "tools/holdfast-sim/run/refusals.h"
 
 namespace holdfast::tools {
 namespace {
@@ -119,8 +118,8 @@ std::string call_name(std::string_view call, bool at_listener) {
   return fmt::format("{}{}", call, at_listener ? " at a listener" : "");
 }
 
-std::string refusal_name(std::string_view words) {
-  return fmt::format("the refusal \"{}\"", words);
+std::string refusal_name(protocol_client::ErrorCause cause) {
+  return fmt::format("the refusal {} of protocol/client/error_cause.h", static_cast<int>(cause));
 }
 
 std::vector<std::string> pair_names(const std::set<std::string_view>& features) {
@@ -276,11 +275,6 @@ void FeatureObserver::note_feature(std::string_view name) {
   if (!run_.is_healed) features_.insert(name);
 }
 
-void FeatureObserver::note_refusal(std::string_view message) {
-  for (const GatedRefusal& refusal : gated_refusals())
-    if (message.find(refusal.words) != std::string_view::npos) refusals_.insert(refusal.words);
-}
-
 void FeatureObserver::on_event(const sim::TraceEvent& event) {
   if (event.kind == EventKind::kAsked || event.kind == EventKind::kAnswered)
     return note_command(event);
@@ -308,7 +302,6 @@ void FeatureObserver::note_command(const sim::TraceEvent& event) {
     run_.commands[words[0]] = std::string(event.bytes) + " ";
     return;
   }
-  note_refusal(event.bytes);
   const auto command = run_.commands.extract(words[0]);
   if (!command || words[1] != static_cast<std::uint64_t>(Outcome::kOk)) return;
   const std::string& text = command.mapped();
@@ -377,7 +370,8 @@ void FeatureObserver::on_frame(const sim::FrameNote& note) {
   if (note.moment != sim::FrameMoment::kSent) return;
   const auto message = decode_service_message(*note.frame);
   if (!message) return;
-  if (message->kind == Kind::kError) note_refusal(message->text);
+  if (message->error && message->error->cause != protocol_client::ErrorCause::kNone)
+    refusals_.insert(message->error->cause);
   if (message->kind == Kind::kRequest || message->kind == Kind::kForwarded)
     note_request(*message, *sim::Streams::payload_of(*note.frame));
   if (message->kind == Kind::kAnswer || message->kind == Kind::kError) note_answer(*message, note);
@@ -443,8 +437,8 @@ std::string FeatureObserver::take() {
   std::string text;
   for (const auto& [call, at_listener] : std::exchange(calls_, {}))
     text += call_name(call, at_listener) + "\n";
-  for (const std::string_view words : std::exchange(refusals_, {}))
-    text += refusal_name(words) + "\n";
+  for (const protocol_client::ErrorCause cause : std::exchange(refusals_, {}))
+    text += refusal_name(cause) + "\n";
   for (const std::string& name : pair_names(std::exchange(features_, {})))
     text += name + "\n";
   return text;
@@ -464,9 +458,14 @@ std::string FeatureCoverage::missed() const {
 
 std::string FeatureCoverage::missed_refusals() const {
   std::string text;
-  for (const GatedRefusal& refusal : gated_refusals()) {
-    const std::string name = refusal_name(refusal.words);
-    if (!refusal.is_rare && !seeds_.contains(name)) text += fmt::format("  {}\n", name);
+  for (int number = 1; number <= static_cast<int>(protocol_client::kLastSentCause); ++number) {
+    const auto cause = static_cast<protocol_client::ErrorCause>(number);
+    // The first of these is sent only over gRPC, and the second is rare.
+    if (cause == protocol_client::ErrorCause::kStoppedDuringCall ||
+        cause == protocol_client::ErrorCause::kChangeBeginning)
+      continue;
+    const std::string name = refusal_name(cause);
+    if (!seeds_.contains(name)) text += fmt::format("  {}\n", name);
   }
   return text;
 }

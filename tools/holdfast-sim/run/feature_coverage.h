@@ -13,6 +13,8 @@
 #include <utility>
 #include <vector>
 
+#include "protocol/client/error_cause.h"
+
 #include "sim/observer.h"
 
 #include "scenarios/run.h"
@@ -72,7 +74,6 @@ class FeatureObserver final : public sim::Observer {
 
   void note_call(std::string_view name, NodeId at);
   void note_feature(std::string_view name);
-  void note_refusal(std::string_view message);
   void note_command(const sim::TraceEvent& event);
   void note_log_call(const sim::TraceEvent& event);
   void note_request(const ServiceMessage& message, std::string_view payload);
@@ -82,7 +83,7 @@ class FeatureObserver final : public sim::Observer {
   // Each call, and whether it was made at a listener.
   std::set<std::pair<std::string_view, bool>> calls_;
   std::set<std::string_view> features_;
-  std::set<std::string_view> refusals_;
+  std::set<protocol_client::ErrorCause> refusals_;
 };
 
 // Adds up the observations of many seeds.
