@@ -35,9 +35,11 @@ QueryRunner::Result QueryRunner::query(const QueryRequest& request, Instant dead
   if (request.consistency == Consistency::kLinearizable) {
     const auto upto = setup_.reader().barrier(deadline - setup_.now());
     if (!upto) {
-      return query_failure(
-          ErrorKind::kDeadline,
-          "this machine cannot confirm that it is current: " + upto.error().text());
+      auto failure =
+          query_failure(ErrorKind::kDeadline,
+                        "this machine cannot confirm that it is current: " + upto.error().text());
+      failure.value().cause = ErrorCause::kCannotConfirmRead;
+      return failure;
     }
     wanted = upto->value_or(Position{});
   }
@@ -60,7 +62,7 @@ QueryRunner::Result QueryRunner::ask(const ServiceCallPtr& call, const std::stri
     return StateResult<Result>(
         tl::in_place,
         answer ? Result(Answered{workspace.state.last_command(), std::move(*answer)})
-               : query_failure(ErrorKind::kBadRequest, "the service's " + answer.error()));
+               : query_failure(ErrorKind::kBadRequest, "the service's " + answer.error().text));
   });
 }
 
@@ -115,7 +117,7 @@ QueryRound QueryRunner::ask_round(std::vector<RoundQuestion> questions) {
       auto text = workspace.state.query(*questions[i].text);
       QueryRound::Answer& answer = round->answers.emplace_back();
       if (!text) {
-        answer.text = query_failure(ErrorKind::kBadRequest, "the service's " + text.error());
+        answer.text = query_failure(ErrorKind::kBadRequest, "the service's " + text.error().text);
       } else if (text->size() > bytes_max) {
         answer.text =
             query_failure(ErrorKind::kTooLarge, "the answer exceeds entry_bytes_max; ask for less");

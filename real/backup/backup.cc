@@ -142,14 +142,14 @@ backup::Record record_of(const BackupHead& head) {
 BackupResult<Retention> retention_of(const backup::Retention& stored) {
   using Purpose = RetentionRequest::Purpose;
   Retention retention;
-  std::string wrong = apply(
-      {.purpose = Purpose::kSet, .age_ms = stored.age_ms(), .bytes = stored.bytes()}, retention);
+  auto wrong = apply({.purpose = Purpose::kSet, .age_ms = stored.age_ms(), .bytes = stored.bytes()},
+                     retention);
   for (const backup::Retention::Hold& hold : stored.hold()) {
-    if (!wrong.empty()) break;
+    if (wrong) break;
     const Position from{std::min(hold.from(), Position::max().value)};
     wrong = apply({.purpose = Purpose::kHold, .hold = {hold.name(), from}}, retention);
   }
-  if (!wrong.empty()) return tl::unexpected(wrong);
+  if (wrong) return tl::unexpected(wrong->text);
   return retention;
 }
 
@@ -389,7 +389,10 @@ StoreResult<void> restore(const std::string& file, const Config& config) {
   return restore(file, config, nullptr);
 }
 
-StoreResult<void> restore(const std::string& file, const Config& config, const BackupProgress& at) {
+StoreResult<void> restore(const std::string& file,
+                          const Config& config,
+                          const BackupProgress& at,
+                          DataDirectory::Cleanup cleanup) {
   const auto head = head_of_fitting(file, config, at);
   if (!head) return tl::unexpected(head.error());
   auto reader = BackupReader::open(file);
@@ -411,7 +414,7 @@ StoreResult<void> restore(const std::string& file, const Config& config, const B
         StoreError::Kind::kForeign,
         directory->path() + ": already holds a log; restore into a directory that does not exist");
   }
-  return directory->fill([&] { return fill_store(**reader, *head, founder, *store, at); });
+  return directory->fill([&] { return fill_store(**reader, *head, founder, *store, at); }, cleanup);
 }
 
 }  // namespace holdfast::real
