@@ -24,7 +24,6 @@ struct Finding {
   // The operator's next step.  Empty if the level is kFine.
   std::string next_step = {};
 };
-};
 
 using Findings = std::vector<Finding>;
 

@@ -18,7 +18,6 @@ struct SetupError {
   std::string text;
   real::ExitCode code = real::ExitCode::kUsage;
 };
-};
 
 template <typename T>
 using SetupResult = tl::expected<T, SetupError>;
