@@ -176,7 +176,10 @@ void add_install_command(CLI::App& app, const std::function<void(int exit_code)>
   command->add_flag("--json", arguments->prints_json, "Print one JSON object");
   command->add_flag(
       "--no-systemd", arguments->has_no_systemd, "Only write the files, as for an image");
-  command->add_option("--etc", arguments->etc, "Use this folder in place of /etc")
+  command
+      ->add_option("--etc",
+                   arguments->etc,
+                   "Use this folder in place of /etc, and make all files for the present user")
       ->envname("HOLDFAST_ETC");
   // The empty group hides the options that only `apply` and `restore` pass.
   command->add_option("--step", arguments->step)

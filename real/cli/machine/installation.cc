@@ -69,7 +69,9 @@ class Installation {
       : config_(config),
         request_(request),
         directory_(config.self->data_directory),
-        account_(is_local() ? Account{::geteuid(), ::getegid()} : account_for(directory_)),
+        account_(is_local() || request.units != InstallRequest().units
+                     ? Account{::geteuid(), ::getegid()}
+                     : account_for(directory_)),
         process_(request, directory_),
         swap_(directory_, request.ids.new_cluster) {}
 
@@ -198,7 +200,8 @@ class Installation {
 
   StepResult check_restore() const {
     const std::uint64_t found = report_.cluster;
-    if (found == 0 || found == request_.ids.old_cluster || found == request_.ids.new_cluster)
+    if (found == 0 || found == request_.ids.old_cluster || found == request_.ids.new_cluster ||
+        request_.step == InstallStep::kLook)
       return check_same_directory();
     return foreign_error(fmt::format(
         "{}: belongs to cluster {}, which this restore does not replace; use that cluster's folder",
@@ -220,7 +223,7 @@ class Installation {
     const std::string& program = request_.program;
     if (has_program_drop_in() || (is_local() && !program.empty())) return {};
     if (program.empty()) {
-      const bool is_started = report_.is_running ? need_ == Need::kRestart : true;
+      const bool is_started = !report_.is_running || need_ == Need::kRestart;
       if (!report_.is_of_service || !is_started || request_.supervisor == Supervisor::kNobody)
         return {};
       return bad_usage(directory_ +
@@ -282,6 +285,7 @@ class Installation {
     // On loopback, silence is the only sign of an edited address.
     if (!state && is_local()) need_ = Need::kRestart;
     if (!state) return;
+    lacks_log_ = state->lacks_log;
     for (const std::string& key : state->stale_keys)
       if (key != "members") add_changed_key(key);
     // An earlier release cannot read certificates inside the file.
@@ -292,8 +296,7 @@ class Installation {
 
   StepResult plan() {
     if (auto checked = check_install(); !checked) return checked;
-    for (const real::ConfigError& warning : config_.warnings)
-      report_.notes.push_back(warning.to_text());
+    report_.notes = real::warnings_before_start(config_);
     if (path_exists(beside_file("to-reload"))) need_ = Need::kReload;
     if (path_exists(beside_file("to-restart"))) need_ = Need::kRestart;
     compare_files();
@@ -317,7 +320,7 @@ class Installation {
       const ActingAs member(account_);
       return put_file(permit, "", 0600, account_.group);
     }
-    if (report_.cluster == 0) {
+    if (report_.cluster == 0 || lacks_log_) {
       report_.notes.emplace_back(
           "this machine has been installed before, so it founds no log, but recovers from the "
           "other members; if the whole cluster is new, run `holdfast init --running` at each");
@@ -332,7 +335,9 @@ class Installation {
     if (report_.action == Need::kRestart) done = put_config(beside_file("to-restart"), "");
     for (const auto& [file, text] : drop_ins_)
       if (done) done = put_file(file, text, 0644, ::getegid());
-    if (done && is_file_new_ && installed_text_ && !is_local())
+    // The file of a trial must not push out the one from before the restore.
+    const bool was_on_trial = installed_ && installed_->heritage.is_on_trial;
+    if (done && is_file_new_ && installed_text_ && !is_local() && !was_on_trial)
       done = put_config(beside_file("previous"), *installed_text_);
     return done && is_file_new_ ? put_config(request_.target, config_.text) : done;
   }
@@ -478,6 +483,7 @@ class Installation {
   // The plan: what a running member needs, and which files are to be written.
   Need need_ = Need::kNothing;
   bool is_file_new_ = false;
+  bool lacks_log_ = false;
   std::vector<std::pair<fs::path, std::string>> drop_ins_;
 };
 
@@ -489,7 +495,10 @@ SetupResult<MachineReport> carry_out(const real::Config& config, const InstallRe
   const real::Descriptor folder =
       real::open_descriptor(request.target.parent_path(), O_RDONLY | O_DIRECTORY);
   maybe(::flock(folder.get(), LOCK_EX) == 0);
-  return Installation(config, request).run();
+  // The certificates to check are those of the new text, and not those of the machine's file.
+  real::Config wanted = config;
+  if (wanted.tls) wanted.tls->pems.read_configuration = nullptr;
+  return Installation(wanted, request).run();
 }
 
 }  // namespace holdfast::tools

@@ -28,7 +28,7 @@ constexpr Duration kProcessAnswerTime = Duration::seconds(5);
 constexpr Duration kProcessPatience = Duration::seconds(30);
 constexpr Duration kProcessPause = Duration::milliseconds(20);
 
-// Returns a client that trusts whichever member answers at the machine's address.
+// Returns the options of a client that accepts any member id at the machine's address.
 std::optional<real::ClientOptions> options_for_own(const real::Config& config) {
   auto options = config.client_options();
   if (!options) return std::nullopt;
@@ -60,6 +60,14 @@ bool is_directory_in_use(const std::string& directory) {
   return lock.is_open() && ::flock(lock.get(), LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
 }
 
+// The kernel names the holder of LevelDB's lock, which a member takes soon after its directory's.
+int process_in(const std::string& directory) {
+  const real::Descriptor file = real::open_descriptor(directory + "/log/LOCK", O_RDONLY);
+  struct flock lock = {};
+  lock.l_type = F_WRLCK;
+  return ::fcntl(file.get(), F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK ? lock.l_pid : 0;
+}
+
 std::optional<ProcessState> ask_process(const real::Config& config) {
   const auto options = options_for_own(config);
   if (!options) return std::nullopt;
@@ -67,7 +75,8 @@ std::optional<ProcessState> ask_process(const real::Config& config) {
   const real::Address& at = config.self->reached.client_address;
   const auto status = client.status(at, kProcessAnswerTime);
   if (!status) return std::nullopt;
-  ProcessState state{.stale_keys = {}, .release = status->version};
+  ProcessState state{
+      .stale_keys = {}, .release = status->version, .lacks_log = status->status == Status::kEmpty};
   const auto branch =
       client.inspect(at, real::ListenersRequest::Detail::kFiles, kProcessAnswerTime);
   if (!branch || !branch->files) return state;
@@ -117,13 +126,9 @@ SetupResult<void> MemberProcess::enable() const {
   return systemctl({"daemon-reload"}).and_then([this] { return systemctl({"enable", unit_}); });
 }
 
-// The kernel names the holder of LevelDB's lock, which a member takes soon after its directory's.
 bool MemberProcess::send(int signal) const {
-  const real::Descriptor file = real::open_descriptor(directory_ + "/log/LOCK", O_RDONLY);
-  struct flock lock = {};
-  lock.l_type = F_WRLCK;
-  return ::fcntl(file.get(), F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK && lock.l_pid > 0 &&
-         ::kill(lock.l_pid, signal) == 0;
+  const int process = process_in(directory_);
+  return process > 0 && ::kill(process, signal) == 0;
 }
 
 SetupResult<void> MemberProcess::reload() const {

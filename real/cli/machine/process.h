@@ -14,10 +14,15 @@ namespace holdfast::tools {
 // Returns true if a process has locked this data directory.
 bool is_directory_in_use(const std::string& directory);
 
+// Returns the id of the process that has the log of this data directory open, or 0.
+int process_in(const std::string& directory);
+
 struct ProcessState {
   // The keys whose values in the process differ from its file, or from the wanted certificates.
   std::vector<std::string> stale_keys;
   std::string release;
+  // The member waits for a first start, or for others from which it can recover.
+  bool lacks_log = false;
 };
 
 // Asks the running member of `config`.  Returns nullopt if it does not answer.

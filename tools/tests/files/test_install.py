@@ -72,6 +72,12 @@ class Host:
     def install(self, member, *flags, **options):
         return self.run("holdfast", "install", self.file(member), *flags, **options)
 
+    def whole(self, place):
+        """Returns a machine's file with its certificates inside."""
+        etc = self.folder / "image" / place
+        self.run("holdfast", "install", "--no-systemd", "--etc", etc, "--name", "t", place)
+        return (etc / "holdfast/t.toml").read_text()
+
     def calls(self):
         """Returns the calls of systemctl since the last look."""
         file = self.etc / "run/calls"
@@ -159,8 +165,9 @@ def test_a_machine_with_pem_files_is_taken_over_as_it_runs(host):
 
 
 def test_wrong_files_change_nothing(host):
-    host.new_cluster()
-    host.new_cluster(output="other")
+    host.new_cluster("--tls")
+    host.new_cluster("--tls", output="other")
+    other, second = host.whole("other/member1"), host.whole("t/member2")
     host.install(1, "--found")
     host.calls()
     good = host.installed(1).read_text()
@@ -175,9 +182,9 @@ def test_wrong_files_change_nothing(host):
     assert "reserv" in refusal(good + '\n[store]\nreserv = "1GiB"\n', 2)
     assert "[member]" in refusal(next(host.folder.glob("t/client/*.toml")).read_text(), 2)
     assert "whole configuration" in refusal(good, 2, "--step", "install", "--json")
-    other = (host.folder / "other/member1/t-1.toml").read_text()
+    mixed = good.replace(*(tomllib.loads(text)["tls"]["key"].strip() for text in (good, other)))
+    assert "tls.key" in refusal(mixed, 2)
     assert "belongs to another member" in refusal(other, 4, "--found")
-    second = host.file(2).read_text()
     assert "belongs to another member" in refusal(second.replace("data/t-2", "data/t-1"), 4)
     assert "keeps its data in" in refusal(second, 4)
     assert "--name" in host.install(1, "--name", "../t", code=2)
@@ -212,6 +219,7 @@ def test_found_again_after_lost_disks(host):
         assert "founds no log" in host.install(member, "--found")
         assert not (host.data(member) / "may-found").exists()
     assert host.statuses() == ["EMPTY"] * 3
+    assert "holdfast init --running" in host.install(1, "--found")
 
 
 def test_a_full_disk_keeps_the_old_file(host):
@@ -261,7 +269,8 @@ def test_steps_of_a_restore(host):
         return new, old_text.replace(f"id = {old}", f"id = {new}\non_trial = true")
 
     def step(name, rest=b"", code=0, more="", replaced=old):
-        ids = [] if name in ("install", "stop") else ["--old-cluster", replaced, "--new-cluster", new]
+        is_plain = name in ("install", "stop")
+        ids = [] if is_plain else ["--old-cluster", replaced, "--new-cluster", new]
         return json.loads(host.run("holdfast", "install", "--step", name, "--json", "--name", "t-1",
                                    *ids, "-", stdin=f"{text}{more}\0".encode() + rest, code=code))
 
@@ -277,7 +286,8 @@ def test_steps_of_a_restore(host):
     step("install")
     assert "stored" in step("stop")
     step("discard")
-    assert "a restore did not finish" in host.run("holdfastd", "--config", host.installed(1), code=4)
+    refusal = host.run("holdfastd", "--config", host.installed(1), code=4)
+    assert "a restore did not finish" in refusal
     assert "a restore did not finish" in host.install(1, code=4)
     step("put-back")
     assert host.installed(1).read_text() == old_text and not list(host.data(1).glob("old.*"))
@@ -303,9 +313,9 @@ def test_steps_of_a_restore(host):
      2, "password is required); allow `sudo holdfast install` without a password"),
 ], ids=["refused", "missing", "old", "password"])
 def test_trouble_with_ssh_is_named(host, answer, code, advice):
-    # This short form of the loopback address counts as another machine.
-    host.new_cluster(hosts=["127.1"])
+    # This is 127.0.0.1, but counts as another machine.
+    host.new_cluster(hosts=["0x7f000001"])
     host.script("ssh", f'echo "$*" >>ssh-calls; {answer}')
     assert advice in host.run("holdfast", "apply", "t", "--yes", code=code)
     for call in (host.folder / "ssh-calls").read_text().splitlines():
-        assert re.search(r"BatchMode=yes -- 127\.1 (sudo -n )?holdfast install [\w -]+ -$", call)
+        assert re.search(r"BatchMode=yes -- 0x7f000001 (sudo -n )?holdfast install [\w -]+ -$", call)

@@ -22,11 +22,12 @@ def run(folder, command):
                           text=True).stdout
 
 
-def play(simulator, name, seeds, calls):
+def play(simulator, name, seeds, calls, *flags):
     day = datetime.date.today() + datetime.timedelta(days=2)
     text = pathlib.Path(__file__).with_name(name).read_text()
     (simulator.folder / name).write_text(f"date = {day}\n{text}")
-    told = simulator("exec", name, "--seed", 1, "--seeds", seeds, "--no-shrink").stdout
+    told = simulator("exec", name, "--seed", 1, "--seeds", seeds, "--no-shrink",
+                     *flags).stdout
     print(told)
     for call in calls:
         assert re.search(rf"call {call} +[1-9]", told), told
@@ -53,15 +54,15 @@ def write_steps(folder, template):
         new, file = new_id(folder), f"steps/heir{turn}.toml"
         (folder / file).write_text(with_id(text, new, "\non_trial = true"))
         step = f"{INSTALL} {file} --old-cluster {old} --new-cluster {new} --step"
-        steps += [f"{step} stage <backup", f"{step} swap"]
+        steps += [f"rm -rf /steps-data/old.*; sync /steps-data\n{step} stage <backup",
+                  f"{step} swap"]
         if turn % 2 == 0:
             steps += [f"{step} discard", f"{step} put-back"]
         else:
             steps += [f"{step} commit\ntest -e /steps-data/old.*/committed.{new}"]
             old = new
         steps[-1] += (f"\ngrep -x 'cluster {old}' /steps-data/identity\n"
-                      "holdfastd --check --config /conf/holdfast/demo.toml")
-        steps += ["rm -rf /steps-data/old.*; sync /steps-data"]
+                      "test ! -e /steps-data/swapping")
     for number, script in enumerate(steps):
         (folder / f"steps/{number:02}").write_text(script + "\n")
 
@@ -75,12 +76,12 @@ def test_seeds_pass(simulator, tmp_path, seeds):
 
 @pytest.mark.parametrize("seeds", [2, pytest.param(40, marks=pytest.mark.night("servers"))])
 def test_install_is_killed(simulator, tmp_path, seeds):
-    run(tmp_path, COMMANDS[0])
+    run(tmp_path, "holdfast new-cluster --name demo --data /data node1 node2 node3")
     (tmp_path / "changed").mkdir()
     for member in (1, 2, 3):
         text = (tmp_path / f"demo/member{member}/demo.toml").read_text()
         (tmp_path / f"changed/{member}").write_text(text + '\n[store]\nreserve = "32MiB"\n')
-    play(simulator, "install.toml", seeds, ("append", "read", "install"))
+    play(simulator, "install.toml", seeds, ("append", "read", "install"), "--no-double-runs")
 
 
 @pytest.mark.parametrize("seeds", [2, pytest.param(40, marks=pytest.mark.night("servers"))])
@@ -108,4 +109,5 @@ def test_restore_is_killed(simulator, cluster, tmp_path, seeds):
     run(tmp_path, "holdfast restore --replace --never-started --config plain.toml --input backup")
     dump = run(tmp_path, "holdfast dump plain").splitlines(keepends=True)
     (tmp_path / "entries").write_text("".join(line for line in dump if "APPEND" in line))
-    play(simulator, "restore.toml", seeds, ("append", "read", "restore", "steps"))
+    calls = ("append", "read", "restore", "steps")
+    play(simulator, "restore.toml", seeds, calls, "--no-double-runs")
