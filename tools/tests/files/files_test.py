@@ -215,11 +215,11 @@ def all_replaced(site):
     site.down(6)
     site.up(6)
     site.works(4, 5, 6)
+    site.down(5)
     site.must("sed -i '1a preference = [2, 1]' t/*/t-[15].toml")
     site.must(f"holdfast apply t --yes --skip member7 {WAIT}")
     site.must("export HOLDFAST_CONFIG=t/client")
-    site.down(5)
-    site.up(1, 5)
+    site.up(1)
     site.works(4, 5, 6)
     site.must(f"holdfast member remove 5 6 --yes {WAIT}", "...only member 4 is left...")
 

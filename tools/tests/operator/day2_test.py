@@ -209,13 +209,14 @@ def clients(site):
 
 
 def change_a_setting(site):
-    """So that gRPC, too, starts under the unit's restrictions."""
     site.is_well()
-    site.do(r"""sed -i 's/^client_address = "\(db.\):7101"/&\ngrpc_address = "\1:7301"/' """
-            "orders/*/*.toml")
+    site.do(r"""printf '[tunables]\nscrub_interval = "2d"\n' | tee -a orders/member*/*.toml""")
     before = site.pids()
     site.type("maintenance", "--dry-run")
     check(site.pids() == before, "a dry run restarts nobody")
+    # So that gRPC, too, starts under the unit's restrictions.
+    site.do(r"""sed -i 's/^client_address = "\(db.\):7101"/&\ngrpc_address = "\1:7301"/' """
+            "orders/*/*.toml")
     print(site.do("holdfast apply orders"))
     site.db1.must("ss -Hltn sport 7301 | grep .")
     site.is_well()
@@ -290,7 +291,7 @@ def restore_fails(site, backup):
 def restore_without_room(site):
     before = site.pids()
     leave_free(site, "db3", 50)
-    check("db3" in restore_fails(site, "large.backup"), "it names the machine")
+    check("member3: /var/lib" in restore_fails(site, "large.backup"), "it names the directory")
     check(site.pids() == before, "no member was stopped")
     leave_free(site, "db3", 1024)
     site.is_applied()
@@ -312,18 +313,14 @@ def restore_that_does_not_start(site):
     site.is_applied()
 
 
-def restore(site):
+def backups(site):
+    site.type("maintenance", "holdfast backup")
+    site.db1.must("holdfast append 'after the backup'")
     ids = site.cluster_ids()
     site.type("disasters", "holdfast restore orders")
     check(len(set(site.cluster_ids()) - set(ids)) == 1, "the restored cluster has a new id")
     site.is_well()
     site.is_applied()
-
-
-def backups(site):
-    site.type("maintenance", "holdfast backup")
-    site.db1.must("holdfast append 'after the backup'")
-    restore(site)
     check(site.do("holdfast read --config shop.toml").endswith(site.entries),
           "the client keeps its file")
 
@@ -345,8 +342,12 @@ def lost_majority(site):
     site.type("disasters", "rescue read")
     said = site.type("disasters", "rescue merge")
     check("certain: everything up to" in said, "it says what is certain")
-    site.do("ssh db1 sudo cat /srv/rescued.backup >orders.backup")
-    restore(site)
+    site.do("ssh db1 sudo cat /srv/rescued.backup >rescued.backup")
+    said = site.do("holdfast restore orders --input rescued.backup")
+    check("Every client needs its new file" in said, f"it says what the clients need: {said}")
+    site.do("holdfast roles add read shop")
+    site.is_well()
+    site.is_applied()
 
 
 def upgrade(site):
@@ -359,10 +360,8 @@ def upgrade(site):
 
 def members_change(site):
     site.hosts["db3"].power_off()
-    site.do(r"printf '[tunables]\nscrub_interval = \0422d\042\n' | tee -a orders/member*/*.toml")
     code, said = site.attempt("holdfast apply orders")
     check(code != 0 and "db3" in said, f"apply names the machine that is down: {said}")
-    site.do(r"sed -i '/^\[tunables\]/,$d' orders/member*/*.toml")
     site.type("maintenance", "--skip")
     before = site.pids(["db1", "db2"])
     site.type("maintenance", "--replaces 3")
@@ -399,7 +398,7 @@ def renew_certificates(site):
 
 
 def change_authority(site):
-    site.do("holdfast roles add read shop; cp orders/client-shop/*.toml forgotten.toml")
+    site.do("cp orders/client-shop/*.toml forgotten.toml")
     site.type("change-authority", "--change-authority")
     site.do("cp orders/client-shop/*.toml shop.toml")
     for file in ("shop.toml", "forgotten.toml"):

@@ -7,6 +7,7 @@ import contextlib
 import os
 import pathlib
 import pty
+import re
 import select
 import shlex
 import shutil
@@ -107,7 +108,7 @@ def at_terminal(command: Sequence[str], answer: str) -> tuple[int, str]:
                 screen += os.read(keyboard, 65536)
                 if screen.endswith(b"[y/N] "):
                     os.write(keyboard, f"{answer}\n".encode())
-        lines = screen.decode(errors="replace").replace("\x1b[K", "").split("\r\n")
+        lines = re.sub(r"\x1b\[[\d;]*[mK]", "", screen.decode(errors="replace")).split("\r\n")
         return process.wait(PATIENCE), "\n".join(line.split("\r")[-1] for line in lines)
     finally:
         process.kill()
