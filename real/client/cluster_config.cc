@@ -95,7 +95,12 @@ std::vector<std::string> configurations_in(const std::string& folder) {
     // Copying a folder from a Mac leaves a metadata file ._NAME beside each file, so those are
     // skipped.
     const bool is_from_mac = path.filename().string().starts_with("._");
-    if (path.extension() == ".toml" && path.filename() != "example.toml" && !is_from_mac)
+    // The folder that `holdfast new-cluster` writes lists its unfinished work in this file.
+    std::error_code ignored;
+    const bool lists_work = path.filename() == "pending.toml" &&
+                            fs::is_directory(path.parent_path() / "client", ignored);
+    if (path.extension() == ".toml" && path.filename() != "example.toml" && !is_from_mac &&
+        !lists_work)
       files.push_back(path);
   }
   std::ranges::sort(files);
