@@ -186,6 +186,7 @@ class RestorePlanner {
   SetupResult<void> choose_access() {
     access_.revoked = head_.access.revoked;
     if (!old_.tls) return {};
+    access_.owners = head_.access.owners;
     access_.revoked.merge(folder_.revoked_keys());
     KeyNames leaving;
     for (const Holder& holder : folder_.holders)
