@@ -8,6 +8,7 @@
 #include "properties/impacts.h"
 #include "scenarios/catalog/catalog.h"
 #include "scenarios/catalog/client_scenarios.h"
+#include "scenarios/catalog/restore_scenarios.h"
 #include "scenarios/restore_run.h"
 #include "scenarios/run.h"
 
@@ -46,7 +47,11 @@ std::string_view LogSubject::impact_of(std::string_view property) const {
 }
 
 RunPlan LogSubject::draw(const Scenario& scenario, std::uint64_t seed, sim::Profile profile) const {
-  return scenario.draw(seed, profile);
+  if (scenario.draw != draw_swarm || !swarm_has_restores(seed, profile))
+    return scenario.draw(seed, profile);
+  RunPlan plan = draw_restores(seed, profile);
+  plan.scenario = scenario.name;
+  return plan;
 }
 
 // Faults and operations that a scenario lists by hand are kept; only drawn ones are drawn again.

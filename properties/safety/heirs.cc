@@ -42,6 +42,17 @@ std::string HeirsJudge::read(Position position, const std::string& bytes) {
   return "a client has seen " + entry_named(position, bytes) + ", and another '" + first + "'";
 }
 
+std::string HeirsJudge::check_stream(std::span<const std::optional<Position>> positions) {
+  std::optional<Position> last;
+  for (const std::optional<Position>& position : positions) {
+    if (!position) continue;
+    if (position <= last)
+      return "a stream's entry at position " + std::to_string(position->value) + " is out of order";
+    last = position;
+  }
+  return "";
+}
+
 // A restore may drop an entry that an older cluster has acknowledged, but not one of a cluster that
 // was given up when the old one was put back.
 bool HeirsJudge::is_dropped(const Write& write) const {

@@ -5,6 +5,8 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -52,6 +54,9 @@ class HeirsJudge {
 
   std::string acknowledged(const Write& write, Instant now);
   std::string read(Position position, const std::string& bytes);
+
+  // `positions` are those of a stream's appends, in the order of the calls; unset after an error.
+  static std::string check_stream(std::span<const std::optional<Position>> positions);
 
   // `log` is the whole log of the last cluster.
   std::string check_writes(const Log& log) const;

@@ -53,4 +53,10 @@ RunPlan draw_restores(std::uint64_t seed, sim::Profile profile) {
   return plan;
 }
 
+// The lowest seeds are left out, because tests and pages quote their runs.
+bool swarm_has_restores(std::uint64_t seed, sim::Profile profile) {
+  return profile == sim::Profile::kDefault && seed > 200 &&
+         sim::chance(sim::KeyedRandom(seed).at("swarm restores").draw(), 10'000);
+}
+
 }  // namespace holdfast::scenarios

@@ -11,4 +11,7 @@ namespace holdfast::scenarios {
 
 RunPlan draw_restores(std::uint64_t seed, sim::Profile profile);
 
+// Returns true if this seed of the default run plays such a plan, instead of that of draw_swarm().
+bool swarm_has_restores(std::uint64_t seed, sim::Profile profile);
+
 }  // namespace holdfast::scenarios

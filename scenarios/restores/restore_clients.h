@@ -39,11 +39,9 @@ class RestoreClients {
   std::uint64_t appends() const { return appends_; }
 
  private:
-  // Gives `client` the present file, unless it has it.  Returns true if the client is new.
-  bool renew(std::optional<protocol_client::ClusterClient>& client,
-             std::uint64_t& file,
-             ClientMachine& machine,
-             std::uint64_t number);
+  // Returns the options of the client with this number, from the present file.
+  protocol_client::ClientOptions options_of(std::uint64_t number) const;
+  void keep_streaming(ClientMachine& machine, std::uint64_t number);
   void keep_writing(ClientMachine& machine, std::uint64_t number);
   void keep_reading(ClientMachine& machine, std::uint64_t number, Log& seen);
 

@@ -101,7 +101,7 @@ class RestoreSite::MemberProcess final : public Process {
             .files = files,
             .free_bytes = [] { return std::uint64_t{1} << 40; },
             .later_members = {},
-            .roles = std::nullopt,
+            .roles = roles_of_certificates(false),
             .addresses = site_.addresses_,
             .finds_name_of = [](NodeId) { return true; },
             .end_process = [this, id] { site_.world_->end_process(id); },
