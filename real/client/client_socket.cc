@@ -20,6 +20,7 @@
 #include "protocol/client/causes.h"
 #include "protocol/client/codec.h"
 
+#include "real/wire/certificates.h"
 #include "real/wire/monotonic.h"
 #include "real/wire/name_lookup.h"
 #include "real/wire/system_text.h"
@@ -284,19 +285,29 @@ tl::expected<std::unique_ptr<ClientSocket>, Failed> ClientSocket::open(const Add
   if (const auto wrong = socket->connect(to, deadline); !wrong.empty()) {
     return fail(ErrorKind::kUnreachable, wrong);
   }
+  // Members refuse a certificate that has expired or is revoked, and a client refuses members of a
+  // new authority.  The files may have been renewed since, and then it is worth another try.
+  const CertificatesPtr used = tls != nullptr ? tls->certificates() : nullptr;
+  const auto is_renewed = [&](const std::string& wrong) {
+    if (tls == nullptr || wrong == kLate || !Tls::reload(std::span(&tls, 1))) return false;
+    const CertificatesPtr now = tls->certificates();
+    return now->hash_of_own() != used->hash_of_own() ||
+           now->hash_of_authorities() != used->hash_of_authorities();
+  };
   if (tls != nullptr) {
-    // Members close the connections of an expired certificate, whose file may have been renewed
-    // since.  If it has not, the handshake reports the expiry.
     if (tls->expires() < std::time(nullptr)) (void)Tls::reload(std::span(&tls, 1));
     if (const auto wrong = socket->secure(*tls, deadline); !wrong.empty()) {
+      if (is_renewed(wrong)) return open(to, hello, deadline, tls);
       return fail(wrong == kLate ? ErrorKind::kUnreachable : ErrorKind::kRefused, wrong);
     }
   }
   if (const auto wrong = socket->send_frame(encode(hello), deadline); !wrong.empty()) {
+    if (is_renewed(wrong)) return open(to, hello, deadline, tls);
     return fail(ErrorKind::kUnreachable, wrong);
   }
   Frame answer;
   if (const auto wrong = socket->receive_frame(answer, deadline); !wrong.empty()) {
+    if (is_renewed(wrong)) return open(to, hello, deadline, tls);
     const bool may_want_tls = tls == nullptr && wrong == kClosed;
     return fail(ErrorKind::kUnreachable,
                 may_want_tls ? wrong + "; if the cluster uses TLS, configure [tls]" : wrong);

@@ -11,6 +11,7 @@
 #include "protocol/env/hash.h"
 
 #include "protocol/client/client.pb.h"
+#include "protocol/client/roles.h"
 
 namespace holdfast::protocol_client {
 namespace {
@@ -372,11 +373,24 @@ TEST(ClientVersions, AListSaysItsFormatAlsoBeforeTheMigration) {
             kUnstatedFormat);
 }
 
+TEST(ClientVersions, OnlyAReaderTellsOfABackupAndNotToThePreviousRelease) {
+  const Request told{.patience = Duration::seconds(1),
+                     .body = StatusRequest{.backed_up = Position{}}};
+  EXPECT_EQ(std::get<StatusRequest>(decode_request(encode(told))->body).backed_up, Position{});
+  EXPECT_EQ(role_for(told), Role::kRead);
+  EXPECT_TRUE(too_new_for(kClientVersionMin, told).has_value());
+  EXPECT_FALSE(too_new_for(kClientVersion, told).has_value());
+}
+
 TEST(ClientVersions, ThePreviousReleaseGetsNoFieldThatItWouldRefuse) {
   const auto for_previous = [](const Response& response) {
     return decode_response(encode(response, kClientVersionMin))->body;
   };
-  const MemberStatus status{.member = {1}, .refuses_clients = "why"};
+  const MemberStatus status{.member = {1},
+                            .refuses_clients = "why",
+                            .log_disk_bytes = 4096,
+                            .last_backup = LastBackup{Position{7}, Duration::seconds(1)}};
+  EXPECT_EQ(std::get<MemberStatus>(read_back(Response{1, status}).body), status);
   EXPECT_EQ(std::get<MemberStatus>(for_previous({1, status})), MemberStatus{.member = {1}});
   const Failed lost{.kind = ErrorKind::kTruncated, .gap = Interval{Position{3}, Position{5}}};
   EXPECT_EQ(std::get<Failed>(for_previous({1, lost})), Failed{.kind = ErrorKind::kBadRange});

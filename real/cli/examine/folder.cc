@@ -216,13 +216,14 @@ class Comparison {
     }
     std::vector<std::string> pending = in_use->pending;
     std::erase_if(pending, follows_from_list);
+    const bool needs_restart = !std::ranges::all_of(pending, real::is_pem_key);
     if (!pending.empty())
       add("files",
           fmt::format("{} runs without the changes of {} in its file",
                       machine.name,
                       fmt::join(pending, ", ")),
-          "Restart it, while all other members vote.",
-          steps.restart());
+          needs_restart ? "Restart it, while all other members vote." : "Make it read the file:",
+          needs_restart ? steps.restart() : steps.reload());
     if (uses_other_certificates(machine, *in_use))
       add("certificate",
           machine.name + " uses other certificates than its folder has",
