@@ -190,6 +190,9 @@ def small(folder):
 
 def visit_events(page, folder, plan):
     """Clicks signs on the lanes, and compares the states shown with those of `--until`."""
+    # Without these lines, the whole run is short enough for each line to have a sign.
+    for group in ("disk", "evidence"):
+        page.click_button(f".chip[data-value='{group}']")
     page.press("0")
     rows = page.run("return picture.lanes.drawn.filter((each) => picture.model.event[each.row] >= 0 "
                     "&& picture.model.name(each.row) === 'accepted').map((each) => each.row)")
@@ -202,6 +205,7 @@ def visit_events(page, folder, plan):
         check(page.run("return location.hash").startswith(f"#event={event}&"), "the address names it")
         compare_states(page, states_until(folder, [plan], event))
         check("accepted" in page.text("#position"), "so is what was known of its position")
+    page.click_button("#filter-clear")
 
 
 def use_keys(page, failure):

@@ -128,9 +128,9 @@ class Lanes {
       draw.globalAlpha = 1;
     }
     const healed = model.healedRow;
-    if (healed < 0) return;
+    if (healed < 0 || view.x(healed) < view.left) return;
     this.dashed(view.x(healed), palette.muted);
-    this.textIn("healed", view.x(healed) + 8, view.width, 12, palette.muted);
+    this.textIn("healed", view.x(healed) + 4, view.width, 29, palette.muted);
   }
 
   dashed(x, color) {
@@ -406,7 +406,7 @@ class Lanes {
       const x = view.x(row), group = model.group(row);
       if (group !== "frame" || model.message[row] < 0 || view.spacing > 5) drawSign(this.pen, group, x, y, size);
       this.drawn.push({ row, x, y });
-      if (view.spacing >= 5 && group !== "frame" && group !== "point") named.push(row);
+      if (view.spacing >= 5 && group !== "frame" && group !== "point" && model.name(row) !== "alarm") named.push(row);
     }
     this.drawLabels(named);
   }

@@ -188,7 +188,8 @@ class App {
     this.notice(`the link names ${what} '${number}', which is not on this page` + (what === "event" && last >= 0 ? `; the run's last event is ${last}` : ""));
   }
 
-  // A failed run opens at its failure, and shows the events that the failure names if their signs fit.
+  // A failed run opens at its failure, and shows the events that the failure names.  The log's run does
+  // that only if all signs fit, because its frames tell the story.
   showFailure() {
     const { model, view } = this;
     const first = model.failures.find((failure) => failure.row >= 0);
@@ -198,8 +199,8 @@ class App {
     view.approach(first.row);
     const places = [first.row, ...model.namedRows].map((row) => view.at(row));
     const [from, to] = [Math.min(...places), Math.max(...places)], margin = (to - from) * 0.12;
-    const fits = view.mode === "order" && to - from + 2 * margin < (view.width - view.left) / SPACING_OF_SIGNS;
-    if (fits && (from - margin < view.from || to + margin > view.to)) {
+    const fits = to - from + 2 * margin < (view.width - view.left) / SPACING_OF_SIGNS;
+    if ((fits || !model.runsLog) && (from - margin < view.from || to + margin > view.to)) {
       const half = Math.max((to - from) / 2 + margin, (view.to - view.from) / 2);
       view.show((from + to) / 2 - half, (from + to) / 2 + half);
     }

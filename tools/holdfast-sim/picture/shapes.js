@@ -85,6 +85,7 @@ function drawSign(draw, group, x, y, size) {
       draw.lineTo(x + s * 0.7, y + s); draw.lineWidth = 2.4; draw.stroke(); break;
     case "life": draw.fillRect(x - s * 0.38, y - s * 1.35, s * 0.76, s * 2.7); break;
     case "crash":
+      draw.beginPath(); draw.arc(x, y, s * 1.7, 0, 7); draw.fillStyle = palette.ground; draw.fill();
       draw.beginPath(); draw.arc(x, y, s * 1.05, -Math.PI * 0.28, Math.PI * 1.28); draw.moveTo(x, y - s * 1.4); draw.lineTo(x, y);
       draw.lineWidth = 2.2; draw.stroke(); break;
     case "disk":

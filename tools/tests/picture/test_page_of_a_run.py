@@ -8,7 +8,16 @@ import pytest
 from page_testing import ROOT
 
 # A line of a timeline in the terminal: its mark, time, machine, name and words.
-LINE = re.compile(r"^([ *>+]) +(\d+\.\d{6}s) +([\d>-]+)  (.{20}) (.*)$", re.M)
+LINE = re.compile(r"^ *?([ *>+]) +(\d+\.\d{6}s) +([\d>-]+)  (.{20}) (.*)$", re.M)
+# Redis syncs its file once a second, so it loses a write if the power fails soon after.
+LOST_WRITE = """holdfast-plan 1
+option seed 2
+option nodes 2
+option length 1s
+scenario name redis
+operation ask at=100ms node=2 call=append key=c arg=1
+fault crash_lost at=500ms for=100ms target=1
+"""
 MARKUP = "<img src=x onerror=alert(1)>"
 
 
@@ -153,12 +162,13 @@ def test_keys_work_after_a_click_on_a_chip(page, canary):
     assert page.find("#help").is_displayed()
 
 
-def test_a_server_has_its_own_lanes_words_and_signs(page, draw, programs):
+def test_a_server_has_its_own_lanes_words_and_signs(page, draw, programs, tmp_path):
     runner = programs / "holdfast-sim-exec"
     if not runner.exists() or b"__asan_report_load" in runner.read_bytes():
         pytest.skip("this build cannot run executables")
-    url, printed = draw("exec", ROOT / "tools/examples/servers/redis.toml", "run", "--seed=1",
-                        "--seeds=20", "--shrink-budget=10m")
+    plan = tmp_path / "lost_write.plan"
+    plan.write_text(LOST_WRITE)
+    url, printed = draw("exec", ROOT / "tools/examples/servers/redis.toml", "replay", plan)
     page.open(url)
 
     assert page.texts("#labels b") == ["network", "server 1", "client 2", "calls by 2"]
@@ -172,8 +182,8 @@ def test_a_server_has_its_own_lanes_words_and_signs(page, draw, programs):
     signs = page.run("""return arguments[0].map((group) =>
         document.querySelector(`.chip[data-value='${group}'] canvas`).toDataURL())""", own)
     assert len(set(signs)) == len(own)
-    assert {line[1:] for line in lines_of(printed) if line[0] == "*"} <= {
-        line[1:] for line in page.lines() if line[0] == "*"}
+    told = lines_of(printed)
+    assert told and set(told) <= set(page.lines()), "the page has each line, with its mark"
 
     page.click("#help-open")
     assert not re.search("member|quorum|VOTING", page.find("body").text)
