@@ -23,3 +23,10 @@ holdfast_layer(commands PARSED tool
 
 add_executable(holdfast program/main.cc)
 target_link_libraries(holdfast PRIVATE holdfast::commands holdfast_warnings)
+
+holdfast_rest_is_for_developers()
+
+holdfast_test(real_cli_test PROGRAM member_tests UNIT real_cli_test
+  SOURCES setup/config_text_test.cc
+  DEPS commands)
+set_tests_properties(real_cli_test PROPERTIES LABELS real TIMEOUT 120)

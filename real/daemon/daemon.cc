@@ -111,11 +111,20 @@ Callers callers_of(const Config& config) {
   return config.tls->mode == TlsMode::kPrefer ? Callers::kMixed : Callers::kIdentified;
 }
 
-// Returns the changed keys that SIGHUP does not apply, with commas between them.
+// Returns the changed keys that SIGHUP does not apply.  "tls" stands for turning TLS on or off.
+std::vector<std::string> changes_for_restart(std::string_view before, std::string_view after) {
+  std::vector<std::string> keys = changed_keys(before, after);
+  std::erase_if(keys, is_reloaded);
+  if (values_by_key(before).contains("tls.key") != values_by_key(after).contains("tls.key"))
+    keys.emplace_back("tls");
+  return keys;
+}
+
+// The same, with commas between them.
 std::string keys_for_restart(const Config& running, const Config& changed) {
   std::string all;
-  for (const std::string& key : changed_keys(running.text, changed.text))
-    if (!is_reloaded(key)) all += (all.empty() ? "" : ", ") + key;
+  for (const std::string& key : changes_for_restart(running.text, changed.text))
+    all += (all.empty() ? "" : ", ") + key;
   return all;
 }
 
@@ -206,8 +215,7 @@ class Daemon final : public MemberPorts {
     // This restart within the process does not load the file again.  So the text that SIGHUP has
     // read replaces the old one only if none of its changes needs a restart of the process.
     // Otherwise the old text is kept, so that those changes are still reported as pending.
-    if (std::ranges::all_of(changed_keys(config.text, reloaded_text_), is_reloaded))
-      config.text = reloaded_text_;
+    if (changes_for_restart(config.text, reloaded_text_).empty()) config.text = reloaded_text_;
     if (member_.end() != ExitCode::kDone) return member_.needs_repair() && !signal_;
     if (const auto id = member_.invited()) {
       config.give_id(*id);
@@ -293,9 +301,8 @@ class Daemon final : public MemberPorts {
   MachineFiles files() const {
     const auto now = load_config(config_.file);
     const std::string& text = now ? now->text : reloaded_text_;
-    MachineFiles files{.values = hashes_by_key(text)};
-    for (const std::string& key : changed_keys(config_.text, text))
-      if (!is_reloaded(key)) files.pending.push_back(key);
+    MachineFiles files{.values = hashes_by_key(text),
+                       .pending = changes_for_restart(config_.text, text)};
     for (const std::string& key : changed_keys(reloaded_text_, text))
       if (is_reloaded(key)) files.pending.push_back(key);
     if (member_.security().members == nullptr) return files;
