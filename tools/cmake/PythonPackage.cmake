@@ -4,7 +4,7 @@ cmake_path(GET CMAKE_CURRENT_LIST_DIR PARENT_PATH python_tools)
 set(python_modules /usr/lib/python3/dist-packages)
 set(python_only COMPONENT python EXCLUDE_FROM_ALL)
 
-install(DIRECTORY ${PROJECT_SOURCE_DIR}/real/python/holdfast DESTINATION ${python_modules} ${python_only} PATTERN __pycache__ EXCLUDE)
+install(DIRECTORY ${python_tools}/../real/python/holdfast DESTINATION ${python_modules} ${python_only} PATTERN __pycache__ EXCLUDE)
 # With this file pip knows that the package is installed.
 file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/python/PKG-INFO
      CONTENT "Metadata-Version: 2.1\nName: holdfast\nVersion: ${PROJECT_VERSION}\n")
