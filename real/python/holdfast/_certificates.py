@@ -109,8 +109,8 @@ def _as_file(pem: Pem) -> Iterator[Path]:
     if not pem.is_inside:
         yield pem.file
         return
-    with (open(os.memfd_create("pem"), "wb") if hasattr(os, "memfd_create")
-          else tempfile.NamedTemporaryFile()) as file:
+    in_memory = hasattr(os, "memfd_create")
+    with open(os.memfd_create("pem"), "wb") if in_memory else tempfile.NamedTemporaryFile() as file:
         file.write(pem.text.encode())
         file.flush()
-        yield f"/proc/self/fd/{file.name}" if isinstance(file.name, int) else file.name
+        yield f"/proc/self/fd/{file.fileno()}" if in_memory else file.name
