@@ -24,7 +24,7 @@ TEST(Catalog, NamesAreDistinctAndEveryPropertyIsDocumented) {
     EXPECT_FALSE(row.info->reference.empty()) << row.info->name;
     EXPECT_FALSE(impact_of(row.info->name).empty()) << row.info->name;
   }
-  EXPECT_EQ(names.size(), 38u);
+  EXPECT_EQ(names.size(), 39u);
 }
 
 TEST(Catalog, EveryJudgeIsItsRow) {

@@ -180,7 +180,7 @@ TEST(Config, ErrorsNameFileLineKeyAndWhatToDo) {
       errors_of(replaced(sound(), "name =", "nmae =")),
       "/etc/holdfast/m.toml:1: cluster.name: is missing; it must be a string of at most 64 bytes\n"
       "/etc/holdfast/m.toml:3: cluster.nmae: unknown key; expected one of id, name, "
-      "log, initialise, preference, seeds\n");
+      "log, initialise, preference, seeds, earlier_ids, on_trial\n");
 }
 
 TEST(Config, FilesThatCannotBeReadAreNamed) {

@@ -40,5 +40,27 @@ TEST(Dispatcher, the_upgrade_is_not_finished_while_a_member_runs_the_previous_re
   EXPECT_EQ(dispatcher.requests(), 1u);
 }
 
+TEST(Dispatcher, a_watch_is_told_that_a_restore_has_lost_its_answer) {
+  const Interval gap{{10}, {99}};
+  test::Cluster cluster({.edit_directory = [&](Metadata& metadata) {
+    MemberList list = *metadata.list;
+    list.gaps.add(gap);
+    metadata.list = MemberListPtr(std::move(list));
+  }});
+  ASSERT_TRUE(cluster.elect(1).ok());
+  TestLoop loop;
+  Dispatcher dispatcher(cluster.node(1),
+                        loop,
+                        {.step = [](const auto& body) { body(); },
+                         .connected = [] { return std::map<NodeId, std::uint16_t>(); }},
+                        {});
+  std::optional<Failed> failed;
+  dispatcher.handle({.body = WatchRequest{.question = "q", .position = gap.first}},
+                    [&](const Response& response) { failed = std::get<Failed>(response.body); });
+  ASSERT_TRUE(failed.has_value());
+  EXPECT_EQ(failed->kind, ErrorKind::kTruncated);
+  EXPECT_EQ(failed->gap, gap);
+}
+
 }  // namespace
 }  // namespace holdfast::protocol_server

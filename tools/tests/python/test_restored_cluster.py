@@ -30,8 +30,9 @@ class Restore:
 
     def start_on_trial(self):
         cluster = self.cluster
-        said = subprocess.run([cluster.programs / "holdfast", "check-backup", self.backup, "--json"],
-                              check=True, capture_output=True)
+        said = subprocess.run(
+            [cluster.programs / "holdfast", "check-backup", self.backup, "--json"],
+            check=True, capture_output=True)
         self.new = int(json.loads(said.stdout)["restored_cluster"])
         cluster.stop_all()
         for file in (*map(cluster.config, ALL), cluster.client_config):
