@@ -13,6 +13,8 @@ namespace holdfast::properties {
 namespace {
 
 constexpr std::uint64_t kTruncateEvery = 1000;
+// Every member has promised this ballot from the start.
+constexpr std::uint64_t kBallot = Ballot::of(5, 0, {1}).value;
 
 // Produces the events of five members in steady state.  Each append has one call, one proposal,
 // five votes, one kChosen, five kLearned and one acknowledgement.  Every 1,000 positions, a
@@ -24,7 +26,7 @@ class Steady {
     position_ = start;
     for (std::uint8_t node = 1; node <= 5; ++node) {
       judge_set_.on_boot({node});
-      event(node, EventKind::kRestored, {1, 0, start, kNoPosition, kNoPosition, 1000, 0});
+      event(node, EventKind::kRestored, {1, kBallot, start, kNoPosition, kNoPosition, 1000, 0});
     }
   }
 
@@ -54,11 +56,10 @@ class Steady {
   }
 
   void decide(std::uint64_t flags, std::uint64_t digest, std::uint64_t to) {
-    const std::uint64_t ballot = Ballot::of(5, 0, {1}).value;
-    event(1, EventKind::kProposed, {position_, ballot, flags, digest});
+    event(1, EventKind::kProposed, {position_, kBallot, flags, digest});
     for (std::uint8_t node = 1; node <= 5; ++node)
-      event(node, EventKind::kAccepted, {position_, ballot, flags, digest});
-    event(1, EventKind::kChosen, {position_, ballot, flags, digest});
+      event(node, EventKind::kAccepted, {position_, kBallot, flags, digest});
+    event(1, EventKind::kChosen, {position_, kBallot, flags, digest});
     for (std::uint8_t node = 1; node <= 5; ++node)
       event(node, EventKind::kLearned, {position_, flags | 1, digest, to});
   }
