@@ -80,6 +80,7 @@ constexpr std::pair<std::string_view, std::string_view> kKeepers[] = {
     {"restored", "storage replica"},
     {"first_attempt", "reader catch-up"},
     {"migrated", "start members"},
+    {"heirs", "start members reader"},
 };
 
 // Ranks how relevant a coverage point is to the failures; lower is more relevant.  Returns nullopt
