@@ -116,23 +116,23 @@ class AuthorityChange {
     using enum Pending::Stage;
     const Pending::Stage first = folder_.pending.authority;
     if (first == kPutInForce) return put_in_force();
+    // Other work in the folder is shown and confirmed before it is done along the way.
+    auto done = check_machines(Demand::kAnswer).and_then([&] { return apply(); });
+    if (done) done = ask_operator(question(first), options_);
+    if (!done) return done;
+    options_.yes = true;
     for (const char* const kind : kAuthorityKinds) {
       auto pair = authorities_of(folder_, kind);
       if (!pair) return tl::unexpected(pair.error());
       pairs_.push_back(std::move(*pair));
     }
-    // Other work in the folder is shown and confirmed before it is done along the way.
-    auto done = check_machines(Demand::kAnswer).and_then([&] { return apply(); });
-    if (done) done = ask_operator(question(first), options_);
-    options_.yes = true;
     if (first < kAwaitClients) {
-      if (done && first <= kTrustBoth)
+      if (first <= kTrustBoth)
         done = pass(kTrustBoth, "All machines trust the old and the new authorities.");
       if (done) done = pass(kSignClients, "The clients' files have new certificates.");
       return done.and_then([this] { return stop_for_clients(); });
     }
-    if (done && first <= kSignMachines)
-      done = pass(kSignMachines, "All machines have new certificates.");
+    if (first <= kSignMachines) done = pass(kSignMachines, "All machines have new certificates.");
     if (done) done = pass(kDropOld, "All machines trust only the new authorities.");
     return done.and_then([this] { return put_in_force(); });
   }

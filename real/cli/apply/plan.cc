@@ -185,7 +185,7 @@ class Planner {
   }
 
   void add_members() {
-    const std::vector<real::Address> after = members_after(folder_, change_);
+    const std::vector<real::Config::Member> after = members_after(folder_, change_);
     if (!folder_.list.goal.empty() && !folder_.pending.joining.empty())
       step("wait for the change of the members that is under way");
     for (const std::string& address : change_.add)
@@ -348,22 +348,23 @@ real::ChangeMembersRequest change_of_members(const ClusterFolder& folder,
   return change;
 }
 
-std::vector<real::Address> members_after(const ClusterFolder& folder,
-                                         const real::ChangeMembersRequest& change) {
-  std::vector<real::Address> after;
+std::vector<real::Config::Member> members_after(const ClusterFolder& folder,
+                                                const real::ChangeMembersRequest& change) {
+  std::vector<real::Config::Member> after;
   for (const real::Config::Member& member : folder.members())
-    if (std::ranges::count(change.remove, member.id) == 0) after.push_back(member.address);
-  for (const std::string& text : change.add)
-    after.push_back(real::Address::parse(text).value_or(real::Address()));
+    if (std::ranges::count(change.remove, member.id) == 0) after.push_back(member);
+  after.resize(after.size() + change.add.size());
   return after;
 }
 
 // Of two addresses, one answers while the other machine is down, or is the holder itself.
 bool needs_new_addresses(const ClusterFolder& folder,
                          const Holder& holder,
-                         const std::vector<real::Address>& members) {
+                         const std::vector<real::Config::Member>& members) {
   const auto is_member = [&](const real::Config::Member& one) {
-    return std::ranges::count(members, one.address) != 0;
+    // A later machine at the same address has another id, so it refuses calls for the earlier one.
+    const auto found = std::ranges::find(members, one.id, &real::Config::Member::id);
+    return found != members.end() && found->address == one.address;
   };
   const bool has_left =
       holder.is_machine() && holder.config.self->id != NodeId{} && holder.listed_as == NodeId{};

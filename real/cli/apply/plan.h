@@ -53,14 +53,14 @@ bool is_wanted(const ClusterFolder& folder,
 real::ChangeMembersRequest change_of_members(const ClusterFolder& folder,
                                              const Sightings& sightings);
 
-// Returns true if too few addresses in the holder's file are those of `members`.
+// Returns true if the holder's file lists too few of `members`.
 bool needs_new_addresses(const ClusterFolder& folder,
                          const Holder& holder,
-                         const std::vector<real::Address>& members);
+                         const std::vector<real::Config::Member>& members);
 
-// Returns the addresses that the members have after `change`.
-std::vector<real::Address> members_after(const ClusterFolder& folder,
-                                         const real::ChangeMembersRequest& change);
+// Returns the members after `change`.  The new ones are empty.
+std::vector<real::Config::Member> members_after(const ClusterFolder& folder,
+                                                const real::ChangeMembersRequest& change);
 
 // Returns why the machine's process does not use the certificates of its folder, or "" if it does.
 std::string why_not_in_use(const Holder& machine, const real::ClientResult<real::Branch>& branch);

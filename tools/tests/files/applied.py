@@ -118,19 +118,10 @@ class Applied(Site):
                 over.set()
                 thread.join()
             append()
-        assert process.returncode == 0
+            assert process.communicate()[0] == ""
+        assert process.returncode == 0, process.returncode
 
-    def end(self) -> None:
-        """Kills the processes that were started in this test's own folder."""
-        for entry in pathlib.Path("/proc").glob("[0-9]*"):
-            with contextlib.suppress(OSError):
-                words = (entry / "cmdline").read_bytes().split(b"\0")
-                if words[0].endswith(b"holdfastd") and any(
-                        word.startswith(bytes(self.folder) + b"/") for word in words[1:]):
-                    os.kill(int(entry.name), signal.SIGKILL)
-        for process in self.processes().values():
-            with contextlib.suppress(ProcessLookupError):
-                os.kill(process, signal.SIGKILL)
+    def show_logs(self) -> None:
         for log in sorted(self.folder.glob("t/*/*.log")):
             print(f"--- {log.name}", *log.read_text().splitlines()[-15:], sep="\n")
 
@@ -139,4 +130,4 @@ class Applied(Site):
 def applied_site(shell: Shell) -> Iterator[Applied]:
     site = Applied(shell)
     yield site
-    site.end()
+    site.show_logs()

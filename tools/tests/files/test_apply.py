@@ -124,7 +124,8 @@ def test_replacing(site, state):
     assert all(text == files[file] for file, text in site.snapshot().items() if file in files)
     site.must("ls -d t/*member* t/retired/* | xargs",
               "t/member1 t/member2 t/member4 t/retired/member3")
-    site.fails("holdfast read --config stolen --deadline 1s", 7, "revoked")
+    site.fails(f"holdfast read --config stolen --at {site.address(101)} --deadline 1s", 7,
+               "revoked")
     site.apply(shown=NOTHING)
 
 

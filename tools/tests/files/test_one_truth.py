@@ -76,5 +76,5 @@ def test_only_changes_that_wait_for_a_restart_are_named_after_a_machine_has_join
     site.until("grep certificates_read 4.log")
     site.must(f"holdfast member add {site.address(4)} {WAIT}")
     site.until("holdfast status | grep '^4 *VOTING'")
-    shown = f"...restart member4 ...({waits})" if waits else NOTHING
+    shown = f"...restart member4 ...{waits})" if waits else NOTHING
     site.must("holdfast apply t --dry-run", shown)

@@ -1,13 +1,15 @@
 """Follows docs/operate/change-authority.md on a running cluster."""
 
+import re
+
 import pytest
 
 from applied import NOTHING, ONE_FILE, applied_site  # noqa: F401
-from page_testing import ROOT, blocks_of, commands_of
+from page_testing import ROOT
 
 PAGE = (ROOT / "docs/operate/change-authority.md").read_text()
 BEGIN, FINISH, RESTART = [command.replace("orders", "t") + " --yes"
-                          for _, _, block in blocks_of(PAGE) for command, _ in commands_of(block)]
+                          for command in re.findall(r"^admin\$ (.*)", PAGE, re.M)]
 AUTHORITIES = "clients.key clients.pem members.key members.pem"
 
 
