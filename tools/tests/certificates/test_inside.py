@@ -8,10 +8,10 @@ import grpc
 import pytest
 
 import holdfast
+from applied import Applied
 from cluster_testing import PATIENCE, await_members, wait_until
 from secured import Secured
 from signed import pem
-from test_repeated_steps import Operator
 
 ROLES = '[roles]\nread = ["shop"]\nappend = ["shop"]\n'
 PEM_LINE = re.compile(r'^(certificate|key|authority|client_authority) = "(.*)"$', re.MULTILINE)
@@ -184,20 +184,21 @@ def test_doctor_warns_of_a_key_that_all_can_read(site):
 
 
 def test_a_machine_agrees_with_its_folder_wherever_the_certificates_are(shell):
-    operator = Operator(shell, "127.0.0.1")
+    operator = Applied(shell)
     operator.running("--tls")
     operator.append()
+    processes = operator.processes()
     operator.must("cp -r t beside")
     for config in operator.folder.glob("t/*/*.toml"):
         put_inside(config)
-    operator.until("holdfast doctor t | grep 'runs without the changes of tls.authority'")
-    operator.script(operator.steps("holdfast doctor t"))
+    operator.apply()
+    assert operator.processes() == processes
     for folder in ("t", "beside"):
-        operator.until(f"holdfast doctor {folder} | grep 'the machines and the log agree'")
+        operator.must(f"holdfast apply {folder} --dry-run", "Nothing to do...")
 
     # A command that edits the file leaves the texts as they are.
     (config,) = operator.folder.glob("t/client/*.toml")
     before = config.read_text()
-    replace(config, before[:before.rindex("[[members]]")])
-    operator.must(f"holdfast member config --write {config} --config {config}")
+    replace(config, "[[members]]".join(before.split("[[members]]")[:2]))
+    operator.apply()
     assert config.read_text() == before and config.stat().st_mode & 0o077 == 0

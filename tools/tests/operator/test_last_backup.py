@@ -4,8 +4,8 @@ import json
 import re
 import time
 
+from applied import Applied
 from cluster_testing import PATIENCE, await_members, status, wait_until
-from test_repeated_steps import Operator
 
 
 def must(cluster, *words, **options):
@@ -81,7 +81,7 @@ def test_notes_that_cannot_be_trusted(cluster):
 
 
 def test_the_role_read_is_enough(shell):
-    operator = Operator(shell, "127.0.0.1")
+    operator = Applied(shell)
     operator.running("--tls --client copier:read")
     operator.append()
     operator.must(f"holdfast backup --config t/client-copier --output b --deadline {PATIENCE}s")
