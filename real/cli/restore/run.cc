@@ -279,12 +279,19 @@ class RestoreRun {
   // The new data goes first, so that it can never find a quorum beside the old cluster.
   SetupResult<void> put_back() {
     bool is_refused = false;
+    std::size_t kept = 0;
     const auto discarded = on_all([&](RestoreTarget& one) {
       auto done = without_report(one.machine.discard(one.ids));
       is_refused |= !done && done.error().code == real::ExitCode::kRefused;
+      if (!done && one.is_member) ++kept;
       return done;
     });
     if (is_refused) return with_sequel(discarded.error(), "use the folder that has committed it");
+    if (2 * kept > record_.seats.size()) {
+      return with_sequel(
+          discarded.error(),
+          "the old cluster is not back yet; repair these machines, and run " + command_);
+    }
     const auto back = on_all([](RestoreTarget& one) {
       say(one.holder.name + ": putting the old data back");
       return without_report(one.machine.put_back(one.ids));

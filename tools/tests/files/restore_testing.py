@@ -1,29 +1,14 @@
 """A cluster whose folder `t` is restored, for the tests of `holdfast restore FOLDER`."""
 
-import contextlib
-import fcntl
 import json
 import os
-import pathlib
 import re
 import signal
-import struct
-from collections.abc import Iterator
 
 from files_test import WAIT, Site
-from page_testing import Shell
+from page_testing import Shell, holder_of
 
-FLOCK = struct.Struct("hhqqi4x")
 RESTORE = "holdfast restore t --input b --yes"
-
-
-def holder_of(lock: pathlib.Path) -> int:
-    """The process that has the store with this lock file open, or 0."""
-    with contextlib.suppress(FileNotFoundError), open(lock) as file:
-        kind, *_, pid = FLOCK.unpack(
-            fcntl.fcntl(file, fcntl.F_GETLK, FLOCK.pack(fcntl.F_WRLCK, 0, 0, 0, 0)))
-        return 0 if kind == fcntl.F_UNLCK else int(pid)
-    return 0
 
 
 class RestoreSite(Site):
@@ -75,15 +60,3 @@ class RestoreSite(Site):
         file.write_text(f'#!/bin/bash\n{script}\nexec holdfastd "$@"\n')
         file.chmod(0o755)
         (self.folder / f"t/member{machine}/program").write_text(f"{file}\n")
-
-
-@contextlib.contextmanager
-def restore_site(shell: Shell) -> Iterator[RestoreSite]:
-    """Ends the machines afterwards, which are no jobs of the shell."""
-    try:
-        yield RestoreSite(shell)
-    finally:
-        for folder, _, files in os.walk(shell.folder):
-            if "LOCK" in files and (pid := holder_of(pathlib.Path(folder, "LOCK"))):
-                with contextlib.suppress(ProcessLookupError):
-                    os.kill(pid, signal.SIGKILL)

@@ -2,17 +2,17 @@
 
 import pytest
 
-from restore_testing import RESTORE, restore_site
+from restore_testing import RESTORE, RestoreSite
 
 FAILS_ON_TRIAL = 'grep -qs on_trial -- "$@" && exit 1'
 
 
 @pytest.fixture
 def local(shell):
-    with restore_site(shell) as site:
-        site.running()
-        site.back_up()
-        yield site
+    site = RestoreSite(shell)
+    site.running()
+    site.back_up()
+    return site
 
 
 def kill_after(site, line):
@@ -41,13 +41,13 @@ def test_without_room_nothing_is_touched(local):
     local.has_all()
 
 
-@pytest.mark.parametrize("machine", [1, 3])
-def test_the_old_cluster_is_put_back(local, machine):
+@pytest.mark.parametrize("machine, members", [(3, ""), (1, "member1 member2")])
+def test_the_old_cluster_is_put_back(local, machine, members):
     kept = local.log
     local.append()
     before = local.contents("t/**/*.toml")
     local.program(machine, FAILS_ON_TRIAL)
-    said = local.fails(RESTORE, 6, "The old cluster is back, with all its entries")
+    said = local.fails(f"{RESTORE} {members}", 6, "The old cluster is back, with all its entries")
     assert f"member{machine}: stopping" in said
     assert local.contents("t/**/*.toml") == before
     local.has_all()

@@ -5,13 +5,12 @@ import json
 import pytest
 
 from files_test import WAIT
-from restore_testing import RESTORE, restore_site
+from restore_testing import RESTORE, RestoreSite
 
 
 @pytest.fixture
 def local(shell):
-    with restore_site(shell) as site:
-        yield site
+    return RestoreSite(shell)
 
 
 @pytest.mark.parametrize("flag", ["--to", "--until"])

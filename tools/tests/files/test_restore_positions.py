@@ -5,16 +5,16 @@ import re
 import pytest
 
 from files_test import WAIT
-from restore_testing import restore_site
+from restore_testing import RestoreSite
 
 REFUSED = 6
 
 
 @pytest.fixture
 def local(shell):
-    with restore_site(shell) as site:
-        site.running()
-        yield site
+    site = RestoreSite(shell)
+    site.running()
+    return site
 
 
 def last(site):

@@ -3,15 +3,14 @@
 import pytest
 
 from files_test import WAIT
-from restore_testing import RESTORE, restore_site
+from restore_testing import RESTORE, RestoreSite
 
 CLIENTS = "--tls --client shop:append,read --client gone:read"
 
 
 @pytest.fixture
 def local(shell):
-    with restore_site(shell) as site:
-        yield site
+    return RestoreSite(shell)
 
 
 def shut_out_after_a_backup(site):
@@ -29,7 +28,7 @@ def test_the_roles_are_those_of_the_old_cluster(local):
     local.must(f"holdfast append --config t/client-shop {WAIT} x")
     local.fails("holdfast read --config t/client-shop", 6, "not_allowed")
     for file in ("gone", "t/client-gone"):
-        local.fails(f"holdfast read --config {file}", 6, "revoked")
+        local.fails(f"holdfast read --config {file} --deadline 1s", 7, "revoked")
 
 
 def test_without_the_old_cluster_only_the_administrator_gets_in(local):
@@ -43,7 +42,7 @@ def test_without_the_old_cluster_only_the_administrator_gets_in(local):
     local.must(f"holdfast roles set read shop gone {WAIT}")
     local.until("holdfast read --config t/client-shop")
     for file in ("gone", "t/client-gone"):
-        local.fails(f"holdfast read --config {file}", 6, "revoked")
+        local.fails(f"holdfast read --config {file} --deadline 1s", 7, "revoked")
 
 
 def test_a_machine_that_is_left_out_loses_its_key(local):
@@ -88,7 +87,7 @@ def test_roles_are_not_dropped_for_want_of_tls(local):
 def test_the_backup_of_another_cluster(local):
     local.running()
     local.back_up()
-    local.must(f"holdfast new-cluster --name u --port {local.port + 4} --data $PWD 127.0.0.1")
+    local.must(f"holdfast new-cluster --name u --port {local.port + 4} --data $PWD/d 127.0.0.1")
     restore = "holdfast restore u --input b --yes"
     local.fails(restore, 6, "b is the backup of t with the id")
     restore += f" --instead-of {local.cluster_id('u')}"

@@ -343,6 +343,22 @@ def test_backups_and_rescue_files(programs, tmp_path, archive, inner):
         check_restore(programs, folder / "rescued.holdfast", entries)
 
 
+@pytest.mark.parametrize("release", ["0.1.0", "0.2.0", "0.3.0", "0.4.0"])
+def test_backups_restore_through_a_folder(programs, shell, release):
+    """This way rewrites the backup before the members get it."""
+    root = unpack(release, shell.folder / "stored")
+    backups = [root / "backup.holdfast"]
+    if files := sorted(root.glob("data*.rescue")):
+        backups.append(root / "rescued.holdfast")
+        offline(programs, "rescue", "merge", *files, "--output", backups[-1])
+    port = ports.free_block([0, 100, 200])
+    shell.must(f"holdfast new-cluster --name t --tls --port {port} --data $PWD/data 127.0.0.1")
+    for backup in backups:
+        present = re.findall(r"(?m)^id = (\d+)", shell.must("cat t/client/*.toml"))[0]
+        shell.must(f"holdfast restore t --input {backup} --yes --instead-of {present}")
+        assert rows_of(shell.must("holdfast read --json --config t/client")) == stored_entries(root)
+
+
 def test_rescue_file_of_a_damaged_directory(programs, tmp_path):
     root = unpack("0.4.0", tmp_path)
     report = json.loads(offline(programs, "rescue", "merge", root / "damaged.rescue", "--json",
