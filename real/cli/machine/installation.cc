@@ -315,12 +315,12 @@ class Installation {
   // its log file: these outlive the data, and exist before the member can vote.
   StepResult permit_founding() {
     const std::string permit = directory_ + "/" + real::kMayFound;
-    if (!request_.founds || !is_founder() || path_exists(permit)) return {};
+    if (!request_.founds || !is_founder()) return {};
     if (!path_exists(is_local() ? process_.log_file() : request_.target)) {
       const ActingAs member(account_);
-      return put_file(permit, "", 0600, account_.group);
+      return put_empty_file(permit);
     }
-    if (report_.cluster == 0 || lacks_log_) {
+    if (!path_exists(permit) && (report_.cluster == 0 || lacks_log_)) {
       report_.notes.emplace_back(
           "this machine has been installed before, so it founds no log, but recovers from the "
           "other members; if the whole cluster is new, run `holdfast init --running` at each");

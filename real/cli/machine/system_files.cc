@@ -110,6 +110,12 @@ SetupResult<void> put_file(const fs::path& path,
   return result_of_write(code, path);
 }
 
+SetupResult<void> put_empty_file(const fs::path& path) {
+  if (!real::open_descriptor(path, O_RDONLY | O_CREAT).is_open())
+    return result_of_write(errno, path);
+  return result_of_write(real::machine_files().sync_directory(path.parent_path()), path);
+}
+
 SetupResult<void> drop_file(const fs::path& path) {
   if (::unlink(path.c_str()) != 0) return result_of_write(errno == ENOENT ? 0 : errno, path);
   return result_of_write(real::machine_files().sync_directory(path.parent_path()), path);

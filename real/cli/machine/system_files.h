@@ -48,6 +48,9 @@ SetupResult<void> put_file(const std::filesystem::path& path,
                            mode_t mode,
                            gid_t group);
 
+// Durably creates an empty file.  Unlike put_file() it needs no draft, which a kill would leave.
+SetupResult<void> put_empty_file(const std::filesystem::path& path);
+
 // Durably removes the file, if it exists.
 SetupResult<void> drop_file(const std::filesystem::path& path);
 

@@ -206,7 +206,7 @@ def test_found_again_after_lost_disks(host):
     shutil.rmtree(host.data(1))
     host.installed(1).unlink()
     host.install(1, "--found")
-    assert host.statuses() == ["EMPTY"]
+    wait_for(lambda: host.statuses() == ["EMPTY"])
     for member in (2, 3):
         host.install(member, "--found")
     wait_for(lambda: host.statuses() == ["VOTING"] * 3)
@@ -218,7 +218,7 @@ def test_found_again_after_lost_disks(host):
     for member in ALL:
         assert "founds no log" in host.install(member, "--found")
         assert not (host.data(member) / "may-found").exists()
-    assert host.statuses() == ["EMPTY"] * 3
+    wait_for(lambda: host.statuses() == ["EMPTY"] * 3)
     assert "holdfast init --running" in host.install(1, "--found")
 
 
