@@ -166,6 +166,9 @@ class Planner {
       return status == folder_.statuses.end() ||
              status->second.role != real::MemberRole::kCoordinator;
     });
+    // A voter may lack a coordinator during an election.  The restart itself waits for one.
+    for (const auto& [id, status] : folder_.statuses)
+      if (status.status == Status::kVoting) starting_.push_back(id);
     for (const std::string& name : plan_.installs)
       starting_.push_back((*folder_.find(name))->listed_as);
     for (const std::string& name : plan_.restarts) {
