@@ -97,7 +97,7 @@ constexpr const char* kMakeSpace =
 std::string step_for_absent(const Groups& groups, bool has_quorum) {
   if (!groups.down.empty()) {
     const std::string start = "Start " + named(groups.down) + ", or repair the network. ";
-    if (has_quorum) return start + "For a machine that is lost, run `holdfast member replace`.";
+    if (has_quorum) return start + "To replace a lost machine, see `holdfast new-member --help`.";
     return start + "If most disks are lost for good, see `holdfast rescue --help`.";
   }
   if (!groups.stalled.empty())
@@ -109,8 +109,9 @@ std::string step_for_absent(const Groups& groups, bool has_quorum) {
   if (!groups.starting.empty())
     return "Wait for " + named(groups.starting) + " to finish starting, and stop no other member.";
   if (groups.voting.empty() && groups.recovering.empty()) {
-    return "If this cluster is new, stop each member, run `holdfast init` there, and start it "
-           "again. If it is not, its disks are lost: restore a backup.";
+    return "If this cluster is new, run `holdfast apply` with its folder. Without a folder, stop "
+           "each member, run `holdfast init` there, and start it again. If the cluster is not "
+           "new, its disks are lost: restore a backup.";
   }
   Ids waiting = groups.recovering;
   waiting.insert(waiting.end(), groups.empty.begin(), groups.empty.end());
