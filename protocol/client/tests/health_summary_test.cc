@@ -80,7 +80,7 @@ TEST(HealthSummary, SaysWhetherAppendsWorkAndWhatToDo) {
       {"CVV", Level::kWell, "Appends work.", ""},
       {"C", Level::kWell, "Appends work; any failure stops them.", ""},
       {"CV-", Level::kAtRisk, "Appends work; one more failure stops them.", "Start member 3"},
-      {"CVVV-", Level::kAtRisk, "Appends work, but only 4 of 5 members vote.", "member replace"},
+      {"CVVV-", Level::kAtRisk, "Appends work, but only 4 of 5 members vote.", "new-member"},
       {"CVR", Level::kAtRisk, "Appends work; one more failure stops them.", "Wait for member 3"},
       {"CV?", Level::kAtRisk, "Appends work; one more failure stops them.", "3 to finish starting"},
       {"CSV", Level::kAtRisk, "Appends work; one more failure stops them.", "disk"},
