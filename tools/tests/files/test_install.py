@@ -318,4 +318,5 @@ def test_trouble_with_ssh_is_named(host, answer, code, advice):
     host.script("ssh", f'echo "$*" >>ssh-calls; {answer}')
     assert advice in host.run("holdfast", "apply", "t", "--yes", code=code)
     for call in (host.folder / "ssh-calls").read_text().splitlines():
-        assert re.search(r"BatchMode=yes -- 0x7f000001 (sudo -n )?holdfast install [\w -]+ -$", call)
+        assert re.search(r"BatchMode=yes -- 0x7f000001 (sudo -n )?holdfast install [\w -]+ -$",
+                         call)
