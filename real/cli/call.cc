@@ -50,10 +50,13 @@ void warn(const std::string& text) {
 
 bool is_confirmed(const std::string& consequence) {
   if (!has_person_at_terminal()) {
-    complain(consequence + "; nothing was changed; add --yes if you mean it", ExitCode::kUsage);
+    complain(consequence + (consequence.empty() ? "" : "; ") +
+                 "nothing was changed; add --yes if you mean it",
+             ExitCode::kUsage);
     return false;
   }
-  std::fprintf(stderr, "holdfast: %s.\nGo on? [y/N] ", real::terminal_text(consequence).c_str());
+  if (!consequence.empty()) complain(consequence + ".", ExitCode::kDone);
+  std::fputs("Go on? [y/N] ", stderr);
   std::array<char, 16> typed{};
   const bool is_yes =
       std::fgets(typed.data(), typed.size(), stdin) != nullptr &&

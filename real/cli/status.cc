@@ -4,6 +4,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <ctime>
+#include <filesystem>
 #include <map>
 #include <vector>
 
@@ -18,6 +19,8 @@
 #include "protocol/text/terminal_text.h"
 #include "protocol/text/units.h"
 
+#include "real/cli/setup/names.h"
+#include "real/cli/setup/pending.h"
 #include "real/cli/times.h"
 #include "real/cli/wrapped.h"
 #include "real/config/exit_code.h"
@@ -278,12 +281,29 @@ std::string text_of(const Survey& found, const std::string& cluster, const LastS
   return text + '\n' + tables_of(found) + links_of(found) + (notes.empty() ? "" : "\n") + notes;
 }
 
+// The members cannot tell that a command was broken off, but the cluster's folder can.
+void warn_of_unfinished_work(const real::Config& config, const Survey& found) {
+  std::error_code ignored;
+  const std::filesystem::path folder = std::filesystem::proximate(
+      std::filesystem::absolute(config.file, ignored).parent_path() / "..", ignored);
+  if (!std::filesystem::exists(folder / Pending::kFile, ignored)) return;
+  const Pending pending = Pending::read(folder).value_or(Pending());
+  if (!pending.restore.empty()) {
+    warn("a restore is under way; before anything else, finish it with `holdfast restore " +
+         for_shell(folder) + "`");
+  } else if (pending.first_start && found.health_summary.level == Level::kStopped) {
+    warn("the first start is unfinished; finish it with `holdfast apply " + for_shell(folder) +
+         "`");
+  }
+}
+
 }  // namespace
 
 int show_status(const Call& call, bool json, Output& output) {
   real::Client client(call.client);
   const Survey found = survey_with_holds(client, call.patience);
   const std::string& cluster = call.config.cluster_name;
+  warn_of_unfinished_work(call.config, found);
   output.print_unescaped(
       json ? json_for(output, real::json_text(real::survey_json(found, cluster), 2))
            : text_of(found, cluster, {}));
@@ -310,6 +330,7 @@ int watch_status(const Call& call, bool json, Output& output) {
                            fmt::gmtime(std::time(nullptr)));
     output.print_unescaped(text);
     if (!output.flush()) return static_cast<int>(ExitCode::kDone);
+    warn_of_unfinished_work(call.config, found);
     ::sleep(1);
   }
 }

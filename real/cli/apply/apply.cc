@@ -55,8 +55,7 @@ class Application {
     show(*plan);
     if (options_.dry_run) return {};
     if (plan->lines.empty()) return folder_.save().map([this] { show_processes(); });
-    if (auto agreed = ask_operator("this plan changes the cluster", options_); !agreed)
-      return agreed;
+    if (auto agreed = ask_operator("", options_); !agreed) return agreed;
     auto done = folder_.save()
                     .and_then([this] { return refresh_addresses(); })
                     .and_then([&] { return update_machines(plan->installs, plan->restarts); })
@@ -277,16 +276,26 @@ class Application {
     });
   }
 
+  // Returns the line that says how it went.  A machine that is replaced is often dead.
+  std::string stop_for_good(const Holder& one) const {
+    Machine machine = machine_of(one);
+    const bool is_skipped = std::ranges::count(options_.skip, one.name) != 0;
+    const auto stopped = is_skipped ? bad_usage("it is skipped") : machine.stop();
+    if (stopped) return one.name + " has stopped";
+    if (machine.is_local() || stopped.error().code != real::ExitCode::kNoAnswer)
+      return one.name + " was not stopped, so switch it off: " + stopped.error().text;
+    return machine.host() + " cannot be reached, and is left as it is" +
+           (one.config.tls ? "; the key of " + one.name + " is revoked below, which shuts it out"
+                           : "");
+  }
+
   SetupResult<void> retire_machines() {
     if (folder_.pending.leaving.empty()) return {};
     if (auto ready = await_coordinator(); !ready) return ready;
     for (const std::string& name : folder_.pending.leaving) {
       const Holder& one = holder(name);
       if (one.listed_as != NodeId{}) continue;
-      const bool is_skipped = std::ranges::count(options_.skip, name) != 0;
-      const auto stopped = is_skipped ? bad_usage("it is skipped") : machine_of(one).stop();
-      say(stopped ? name + " has stopped"
-                  : name + " was not stopped, so switch it off: " + stopped.error().text);
+      say(stop_for_good(one));
       // If another machine has the same key, settled() takes this back.
       if (const auto own = one.certificate()) folder_.pending.revoke[own->key] = own->name;
       if (auto done = folder_.save().and_then([&] { return folder_.retire(name); }); !done)

@@ -33,8 +33,8 @@ struct ApplyOptions {
 // Fails unless `options.only` and `options.skip` name machines of the folder.
 SetupResult<void> check_machine_names(const ClusterFolder& folder, const ApplyOptions& options);
 
-// Prints `consequence` and asks the operator, unless `options.yes` is set.  Without a terminal the
-// answer is no.  The error has no text, because the reason is printed already.
+// Prints `consequence`, if any, and asks the operator, unless `options.yes` is set.  Without a
+// terminal the answer is no.  The error has no text, because the reason is printed already.
 SetupResult<void> ask_operator(const std::string& consequence, const ApplyOptions& options);
 
 // Prints a line of a plan or of progress at once, harmless for the terminal.

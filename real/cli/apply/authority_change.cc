@@ -116,11 +116,16 @@ class AuthorityChange {
     using enum Pending::Stage;
     const Pending::Stage first = folder_.pending.authority;
     if (first == kPutInForce) return put_in_force();
-    // Other work in the folder is shown and confirmed before it is done along the way.
-    auto done = check_machines(Demand::kAnswer).and_then([&] { return apply(); });
+    say("Checking the machines.");
+    auto done = check_machines(Demand::kAnswer);
+    // Other work in the folder is done along the way, so its plan comes before the question.
+    ApplyOptions preview = options_;
+    preview.dry_run = true;
+    if (done && !options_.yes) done = apply_folder(folder_.path, preview);
     if (done) done = ask_operator(question(first), options_);
-    if (!done) return done;
     options_.yes = true;
+    if (done) done = apply();
+    if (!done) return done;
     for (const char* const kind : kAuthorityKinds) {
       auto pair = authorities_of(folder_, kind);
       if (!pair) return tl::unexpected(pair.error());
@@ -189,7 +194,7 @@ class AuthorityChange {
       PemTexts texts = pem_texts_of(holder.config);
       for (const AuthorityPair& pair : pairs_)
         if (done) done = pair.edit(holder, stage, texts);
-      if (done) done = write_pem_texts(holder.config, texts);
+      if (done) done = folder_.write_pems(holder, texts);
     }
     return done.and_then([this] { return apply(); }).map([&] { say(result); });
   }

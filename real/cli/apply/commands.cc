@@ -52,11 +52,10 @@ SetupResult<void> check_clock(const ClusterFolder& folder) {
   const std::uint64_t now = real::wall_clock_ms();
   if (!folder.model().config.tls || folder.clock_ms == 0 || now < folder.clock_ms + kAheadMaxMs)
     return {};
-  return tl::unexpected(SetupError{
+  return refusal(
       fmt::format("this machine's clock is {} h ahead of the members', which may refuse its "
                   "certificates as not yet valid; correct the clocks, and repeat the command",
-                  (now - folder.clock_ms) / kHourMs),
-      real::ExitCode::kRefused});
+                  (now - folder.clock_ms) / kHourMs));
 }
 
 using FolderCommand = std::function<SetupResult<void>(ClusterFolder&)>;

@@ -199,7 +199,7 @@ class Planner {
       note("two members survive no failure; add a third one");
     for (const Holder& holder : folder_.holders) {
       if (folder_.pending.leaving.contains(holder.name)) {
-        step("stop {} on {}, {}and move its folder into {}",
+        step("stop {} on {} if it can be reached, {}and move its folder into {}",
              holder.name,
              holder.config.self->reached.address.host,
              holder.config.tls ? "revoke its key, " : "",

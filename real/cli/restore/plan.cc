@@ -46,13 +46,15 @@ class RestorePlanner {
         old_(folder.model().config) {}
 
   SetupResult<RestorePlan> run() {
-    record_ = {.request = source_.request,
-               .old_cluster = old_.cluster,
-               .new_cluster = source_.backup.restored_cluster,
-               // A rescued backup does not say which of its positions are uncertain.
-               .backup_cluster = head_.cluster_name == "rescued" ? 0 : head_.cluster,
-               .old_earlier_ids = old_.heritage.earlier_ids,
-               .reported_version = folder_.list.version};
+    record_ = {
+        .request = source_.request,
+        .source = fmt::format("{}, up to position {}", options_.input, source_.chosen.end.value),
+        .old_cluster = old_.cluster,
+        .new_cluster = source_.backup.restored_cluster,
+        // A rescued backup does not say which of its positions are uncertain.
+        .backup_cluster = head_.cluster_name == "rescued" ? 0 : head_.cluster,
+        .old_earlier_ids = old_.heritage.earlier_ids,
+        .reported_version = folder_.list.version};
     return check_origin()
         .and_then([this] { return look_at_machines(); })
         .and_then([this] { return member_names(); })

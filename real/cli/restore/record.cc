@@ -27,6 +27,7 @@ RecordFields fields_of(const RestoreRecord& record) {
   RecordFields fields{
       {"next", std::string(kRestoreStages.at(static_cast<std::size_t>(record.stage)))},
       {"request", record.request},
+      {"source", record.source},
       {"old_cluster", std::to_string(record.old_cluster)},
       {"new_cluster", std::to_string(record.new_cluster)},
       {"backup_cluster", std::to_string(record.backup_cluster)},
@@ -50,7 +51,8 @@ RecordFields fields_of(const RestoreRecord& record) {
 }
 
 std::optional<RestoreRecord> record_in(RecordFields fields) {
-  RestoreRecord record{.request = fields["request"], .advice = fields["advice"]};
+  RestoreRecord record{
+      .request = fields["request"], .source = fields["source"], .advice = fields["advice"]};
   const auto stage = std::ranges::find(kRestoreStages, fields["next"]) - kRestoreStages.begin();
   record.stage = static_cast<RestoreRecord::Stage>(stage);
   const auto words = [&](const char* key) { return std::istringstream(fields[key]); };

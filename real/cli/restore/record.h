@@ -27,6 +27,8 @@ struct RestoreRecord {
   Stage stage = Stage::kStage;
   // Tells whether a command asks for the same restore: the backup, its end, and the named members.
   std::string request{};
+  // Names the backup and its last position that is kept, for the operator.
+  std::string source{};
   std::uint64_t old_cluster = 0;
   std::uint64_t new_cluster = 0;
   // Like the fields of protocol_server::Succession.

@@ -218,9 +218,8 @@ class RestoreRun {
     if (!tried.error().text.empty()) complain(tried.error().text, tried.error().code);
     return undo().and_then([&]() -> SetupResult<void> {
       if (is_committed()) return {};
-      return tl::unexpected(SetupError{
-          "the restore has failed, and nothing was dropped; correct the cause, and repeat it",
-          tried.error().code});
+      return tl::unexpected(
+          SetupError{"the restore has failed, and nothing was dropped", tried.error().code});
     });
   }
 
@@ -321,7 +320,10 @@ class RestoreRun {
           })
           .and_then([&](const MachineReport&) { return one.machine.commit(one.ids); })
           .map([&](const MachineReport& seen) {
-            if (seen.stored) succession.set_aside.push_back(seen.stored->metadata);
+            if (!seen.stored) return;
+            succession.set_aside.push_back(seen.stored->metadata);
+            if (seen.stored->metadata.cluster == record_.old_cluster)
+              old_end_ = std::max(old_end_, seen.stored->end.value_or(old_end_));
           });
     });
     // The old data may have been deleted since an earlier run has decided.
@@ -404,6 +406,11 @@ class RestoreRun {
   void report(const Inheritance& inheritance) const {
     say("The cluster is restored. Each machine keeps its old data in a folder old.N.");
     if (const auto backup = real::BackupReader::open(copy_)) {
+      // Clients keep their files only if the backup is of this log, and most members were seen.
+      const Position first = (*backup)->head().end.next();
+      if (!inheritance.earlier_ids.empty() && first <= old_end_)
+        say(fmt::format(
+            "The old log is dropped from position {} to {}.", first.value, old_end_.value));
       say(real::resume_text((*backup)->head(), record_.new_cluster));
       report_retention((*backup)->head());
       fmt::print("{}", record_.advice);
@@ -431,6 +438,8 @@ class RestoreRun {
   std::vector<RestoreTarget> targets_;
   // Whether every machine has taken the mark of the commit.
   SetupResult<void> marked_;
+  // The highest position in the old cluster's data that has been set aside.
+  Position old_end_{};
 };
 
 // Deals with the restore that the folder remembers.  Returns true if nothing more is asked for.
@@ -456,7 +465,12 @@ SetupResult<bool> settle_earlier(const RestoreOptions& options, const std::strin
   }
   say(record.stage == RestoreStage::kCommit && !record.skipped.empty()
           ? fmt::format("Still to restore: {}", fmt::join(record.skipped, ", "))
-          : "An earlier restore is unfinished.");
+          : "An earlier restore is unfinished: that of " + record.source + ".");
+  if (!options.undoes &&
+      (record.stage == RestoreStage::kSwap || record.stage == RestoreStage::kTrial)) {
+    say("To put the old cluster back instead, run `holdfast restore " + for_shell(options.folder) +
+        " --undo`.");
+  }
   if (options.apply.dry_run) return true;
   const auto asked = ask_operator(
       options.undoes ? "This undoes that restore" : "This goes on with it", options.apply);

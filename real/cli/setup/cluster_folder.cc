@@ -8,7 +8,6 @@
 
 #include "protocol/client/causes.h"
 
-#include "real/cli/setup/config_text.h"
 #include "real/cli/setup/names.h"
 #include "real/wire/certificates.h"
 
@@ -260,6 +259,22 @@ SetupResult<void> ClusterFolder::retire(const std::string& name) const {
   if (!error) return {};
   return tl::unexpected(SetupError{(path / name).string() + ": cannot be moved: " + error.message(),
                                    real::ExitCode::kStorage});
+}
+
+SetupResult<void> ClusterFolder::write_pems(const Holder& holder, const PemTexts& texts) const {
+  const auto has_left = [this](const real::Config::Member& one) {
+    return std::ranges::count(*present, one.id, &real::Config::Member::id) == 0;
+  };
+  if (holder.is_machine() || !present || std::ranges::none_of(holder.config.members, has_left) ||
+      texts == pem_texts_of(holder.config))
+    return write_pem_texts(holder.config, texts);
+  ConfigText text(holder.config);
+  text.set_members(*present);
+  const auto file = text.as_file(holder.config.file);
+  if (!file) return tl::unexpected(file.error());
+  const auto config = real::parse_config(file->text, file->path);
+  if (!config) return bad_usage(config.error().front().to_text());
+  return replace_files({*file}).and_then([&] { return write_pem_texts(*config, texts); });
 }
 
 const Holder& ClusterFolder::model() const {

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "real/cli/setup/authority.h"
+#include "real/cli/setup/config_text.h"
 #include "real/cli/setup/files.h"
 #include "real/cli/setup/pending.h"
 #include "real/config/config.h"
@@ -117,6 +118,10 @@ struct ClusterFolder {
 
   // Moves the holder's folder into kRetired, where no command looks.  `holders` stays as it is.
   SetupResult<void> retire(const std::string& name) const;
+
+  // Like write_pem_texts().  A client that gets new texts has to be given its file anyway, so it
+  // also gets the present members if its file lists one that has left.
+  SetupResult<void> write_pems(const Holder& holder, const PemTexts& texts) const;
 
   bool has_log_roles() const { return access && !access->roles.empty(); }
 

@@ -115,7 +115,7 @@ class Renewal {
     }
     auto done = folder_.save().and_then([&] { return replace_files(authorities); });
     for (const auto& [holder, texts] : texts_)
-      if (done) done = write_pem_texts(holder->config, texts);
+      if (done) done = folder_.write_pems(*holder, texts);
     return done;
   }
 

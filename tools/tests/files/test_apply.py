@@ -20,7 +20,8 @@ def test_founding(site):
                   f"600 t/member{n}/t-{n}.toml\n" for n in (1, 2, 3)))
     before = site.snapshot()
     site.must("holdfast apply t --dry-run", "...start member1 ...first start...start member3 ...")
-    site.fails("holdfast apply t", 2, "add --yes")
+    site.fails("holdfast apply t", 2, "holdfast: nothing was changed; add --yes")
+    site.fails("holdfast status --deadline 1s", 7, "finish it with `holdfast apply t`")
     site.fails(f"{APPLY} --skip member2", 6, "the first start needs all members")
     site.fails(f"{APPLY} member7", 2, "has no folder 'member7'")
     assert site.snapshot() == before and not list(site.folder.glob("t-?"))
@@ -127,6 +128,9 @@ def test_replacing(site, state):
     site.fails(f"holdfast read --config stolen --at {site.address(101)} --deadline 1s", 7,
                "revoked")
     site.apply(shown=NOTHING)
+    site.must("holdfast renew-certificates t && grep -A1 '^..members' t/client-shop/*.toml | "
+              "grep ^id | xargs", "...id = 1 id = 2 id = 4")
+    site.must("holdfast append --config t/client-shop x")
 
 
 def test_replacing_that_is_killed(site):

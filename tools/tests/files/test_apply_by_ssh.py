@@ -23,6 +23,8 @@ def test_a_machine_that_is_not_reached_is_replaced(remote):  # noqa: F811
     remote.must("echo t-3 >unreachable")
     for _ in range(2):
         remote.must("holdfast new-member t LOCALHOST --replaces 3", "t/member4 is for ...")
-    remote.must(APPLY, "...member3 was not stopped, so switch it off...revoked the old key...")
+    said = remote.must(APPLY, "...if it can be reached...cannot be reached, and is left as it is; "
+                       "the key of member3 is revoked...revoked the old key...")
+    assert "ssh" not in said
     remote.has_all((1, 2, 4))
     remote.must(APPLY, NOTHING)

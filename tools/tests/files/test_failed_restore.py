@@ -1,5 +1,7 @@
 """A restore that fails or is killed ends with a working cluster."""
 
+import json
+
 import pytest
 
 from restore_testing import RESTORE, RestoreSite
@@ -48,7 +50,7 @@ def test_the_old_cluster_is_put_back(local, machine, members):
     before = local.contents("t/**/*.toml")
     local.program(machine, FAILS_ON_TRIAL)
     said = local.fails(f"{RESTORE} {members}", 6, "The old cluster is back, with all its entries")
-    assert f"member{machine}: stopping" in said
+    assert f"member{machine}: stopping" in said and said.count("repeat") <= 1
     assert local.contents("t/**/*.toml") == before
     local.has_all()
     local.must(f"rm t/member{machine}/program && {RESTORE}", "...Clients keep their files...")
@@ -74,6 +76,11 @@ def test_an_unfinished_restore_can_be_undone(local):
     local.append()
     hold_in_trial(local)
     local.fails("holdfast apply t --yes", 6, "holdfast restore t")
+    local.fails("holdfast status --deadline 1s", 7, "finish it with `holdfast restore t`")
+    local.shell.run("holdfast status --deadline 1s --json >status.json")
+    assert json.loads((local.folder / "status.json").read_text())
+    local.must("holdfast restore t --dry-run",
+               "...unfinished: that of b, up to position ...`holdfast restore t --undo`...")
     local.fails(f"{RESTORE} member1", 6, "another restore is under way")
     local.must("holdfast restore t --undo --yes", "...The old cluster is back...")
     local.has_all()

@@ -29,7 +29,8 @@ def test_stops_before_a_bad_write(local, flag):
                f"...The last entry that is kept is at position {good.split()[0]}, ..."
                f"2 later entries are left out, from position {bad['position']}, of "
                f"{bad['time']} on...drops 3 entries of the cluster, from position "
-               f"{bad['position']} on...")
+               f"{bad['position']} on...The old log is dropped from position ... to "
+               f"{local.log.split()[-2]}....")
     local.must("holdfast retention show", f"...holds the positions from {bad['position']} on...")
     local.log = good
     local.has_all()
@@ -131,6 +132,7 @@ def test_a_new_machine_takes_the_place_of_a_lost_one(local):
     local.must("cp -r t/client old && holdfast new-member t 127.0.0.1 --replaces 3")
     local.stop(1, 2, 3)
     local.must(f"rm -r t-3 && {RESTORE}", "...member3: is left out...Clients keep their files...")
+    local.must("grep -A1 '^..members' t/client/*.toml | grep ^id | xargs", "id = 1 id = 2 id = 4")
     local.append("--config old")
     local.has_all((1, 2, 4))
     local.must("holdfast apply t", "...Nothing to do...")

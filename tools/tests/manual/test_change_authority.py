@@ -53,6 +53,9 @@ def test_a_change_that_is_killed(site):
     site.must("holdfast append --config old x && cp -r t/authorities before")
     for words in ("member1 has its file", "All machines have new certificates"):
         site.kill_at(FINISH, words)
+        # The first question is the real warning, even if machines still lack their files.
+        said = site.fails(FINISH.removesuffix(" --yes"), 2, "client that still uses its old file")
+        assert said.startswith("Checking the machines.")
     site.must(FINISH, "...The change is complete...")
     done = site.snapshot()
     # It was killed between the key and the certificate of an authority, or before the last file.
