@@ -86,8 +86,8 @@ TEST_F(ClientConfig, EverythingWrongIsSaidAtOnceByLine) {
               ::testing::StartsWith(file + ":2: cluster.id: must be a whole number from 1 to " +
                                     "9223372036854775807\n" + file +
                                     ":4: cluster.nmae: unknown key; expected one of id, " +
-                                    "name, log, initialise, preference, seeds\n" + file +
-                                    ":8: members[1].client_address: "));
+                                    "name, log, initialise, preference, seeds, earlier_ids, " +
+                                    "on_trial\n" + file + ":8: members[1].client_address: "));
 }
 
 TEST_F(ClientConfig, FilesHaveLimits) {

@@ -109,9 +109,9 @@ def has_learned(address, position):
 
 @contextlib.contextmanager
 def small_disk(folder):
-    """32 KiB that only root can mount; none for others."""
+    """4 KiB that only root can mount; none for others."""
     folder.mkdir()
-    line = ["mount", "-t", "tmpfs", "-o", "size=32k", "holdfast-rescue", str(folder)]
+    line = ["mount", "-t", "tmpfs", "-o", "size=4k", "holdfast-rescue", str(folder)]
     if subprocess.run(line, capture_output=True, check=False).returncode != 0:
         print("rescue: no disk fills up: this user cannot mount a tmpfs", file=sys.stderr)
         yield None

@@ -93,10 +93,11 @@ TEST(Choice, ASettingChangesNothingElseInTheSwarm) {
   choice.settings = {{"log.erase_records_max", "7"}};
   for (std::uint64_t seed = 1; seed <= 300; ++seed) {
     scenarios::RunPlan expected = plan_of(plain, seed).value();
-    if (expected.cluster.clients.is_production != 0) {
-      // The bounds of a run on slow links hold only for its own settings.
+    if (expected.cluster.clients.is_production != 0 || expected.cluster.clients.restores != 0) {
+      // Runs on slow links and runs of restores are judged only with their own settings.
       const scenarios::ClusterOptions other = plan_of(choice, seed).value().cluster;
       EXPECT_EQ(other.clients.is_production, 0) << seed;
+      EXPECT_EQ(other.clients.restores, 0) << seed;
       EXPECT_EQ(other.erase_records_max, 7u) << seed;
       continue;
     }
