@@ -21,6 +21,7 @@
 #include "real/member/data_directory.h"
 #include "real/member/service_mark.h"
 #include "real/program/build_stamp.h"
+#include "real/program/child.h"
 #include "real/wire/whole_file.h"
 
 namespace holdfast::tools {
@@ -76,10 +77,10 @@ class Installation {
         swap_(directory_, request.ids.new_cluster) {}
 
   SetupResult<MachineReport> run() {
-    look_around();
-    const StepResult done = take_step();
+    const StepResult done = check_account(directory_, account_)
+                                .and_then([this] { return look_around(); })
+                                .and_then([this] { return take_step(); });
     if (!done) return tl::unexpected(done.error());
-    report_.old_folder = swap_.old_folder();
     report_.is_committed = swap_.is_committed();
     return report_;
   }
@@ -132,18 +133,23 @@ class Installation {
     if (parsed && parsed->self) installed_.emplace(std::move(*parsed));
   }
 
-  void look_around() {
+  StepResult look_around() {
     read_installed();
     if (installed_) report_.file = real::without_pem_texts(installed_->text);
-    if (const auto owner = real::owner_in(directory_ + "/identity")) {
+    report_.has_program = !drop_in_command().empty();
+    const ActingAs member(account_);
+    const std::string identity = directory_ + "/identity";
+    if (std::error_code ignored; fs::is_other(identity, ignored))
+      return foreign_error(identity + ": is no ordinary file; move it away");
+    if (const auto owner = real::owner_in(identity)) {
       report_.cluster = owner->cluster;
       report_.member = owner->member;
     }
-    report_.release = version();
     report_.free_bytes = free_bytes_at(directory_);
     report_.is_running = is_directory_in_use(directory_);
     report_.is_of_service = !real::check_no_service(directory_);
     report_.is_swapping = swap_.is_closed();
+    return {};
   }
 
   StepResult put_config(const fs::path& path, const std::string& text) const {
@@ -204,7 +210,8 @@ class Installation {
         request_.step == InstallStep::kLook)
       return check_same_directory();
     return foreign_error(fmt::format(
-        "{}: belongs to cluster {}, which this restore does not replace; use that cluster's folder",
+        "{0}: belongs to cluster {1}, which this restore does not replace; use that cluster's "
+        "folder or, for a machine that was skipped, add --instead-of {1}",
         directory_,
         found));
   }
@@ -213,15 +220,58 @@ class Installation {
 
   fs::path drop_ins() const { return request_.units / (process_.unit() + ".service.d"); }
 
-  bool has_program_drop_in() const {
-    return !is_local() &&
-           (sets_program(drop_ins()) || sets_program(request_.units / "holdfastd@.service.d"));
+  std::vector<std::string> drop_in_command() const {
+    if (is_local()) return {};
+    const auto own = command_in(drop_ins());
+    return own.empty() ? command_in(request_.units / "holdfastd@.service.d") : own;
+  }
+
+  // Returns the command with which a service's program checks `file`, or none if that is unknown.
+  std::vector<std::string> check_command(const std::string& file) const {
+    std::vector<std::string> words;
+    if (request_.supervisor == Supervisor::kSystemd) words = drop_in_command();
+    const auto flag = std::ranges::find(words, "--config");
+    // Only systemd can interpret quotes, variables and the like.
+    const auto is_plain = [](const std::string& word) {
+      return word.find_first_of("\"'\\$;") == std::string::npos;
+    };
+    if (words.end() - flag >= 2 && words.front().starts_with('/') &&
+        std::ranges::all_of(words, is_plain)) {
+      flag[1] = file;
+      words.insert(flag, "--check");
+      return words;
+    }
+    if (is_local() || request_.program.empty()) return {};
+    return {request_.program, "--check", "--config", file};
+  }
+
+  // A service's program has the release that it was linked with, which may not read the new file.
+  // Its output is not shown, because such a release quotes a key that it takes for a file's name.
+  StepResult check_with_program() const {
+    const fs::path draft = request_.target.parent_path() / ("." + process_.unit() + ".draft");
+    const std::vector<std::string> words = check_command(draft);
+    if (words.empty()) return {};
+    if (auto written = put_config(draft, config_.text); !written) return written;
+    const auto ran = [&] {
+      const ActingAs member(account_);
+      return run_child(
+          {.words = words, .output = ChildOptions::kCollect, .errors = ChildOptions::kWithOutput});
+    }();
+    if (auto dropped = drop_file(draft); !dropped) return dropped;
+    if (!ran) return bad_usage(words.front() + ": the member's user cannot run it; install it");
+    // The other exit codes are about the data directory, which has its own checks.
+    if (ran->exit_code != static_cast<int>(real::ExitCode::kUsage)) return {};
+    return bad_usage(fmt::format(
+        "{} refuses the new file, so the machine keeps its own; build the service with release {} "
+        "of holdfast, and install that program first; if it has that release, its --check says why",
+        words.front(),
+        version()));
   }
 
   // A drop-in that names a program is kept, because it may have flags of the operator.
   StepResult plan_program() {
     const std::string& program = request_.program;
-    if (has_program_drop_in() || (is_local() && !program.empty())) return {};
+    if (report_.has_program || (is_local() && !program.empty())) return {};
     if (program.empty()) {
       const bool is_started = !report_.is_running || need_ == Need::kRestart;
       if (!report_.is_of_service || !is_started || request_.supervisor == Supervisor::kNobody)
@@ -243,6 +293,29 @@ class Installation {
     return {};
   }
 
+  // A member that has run in this directory before has a drop-in of the operator's for that.
+  StepResult check_sandbox() const {
+    if (request_.supervisor != Supervisor::kSystemd || request_.units != InstallRequest().units ||
+        (report_.cluster != 0 && installed_ && installed_->self->data_directory == directory_))
+      return {};
+    std::error_code ignored;
+    const std::string place = fs::weakly_canonical(directory_, ignored).string() + "/";
+    for (const char* const hidden : {"/home/", "/root/", "/run/user/", "/tmp/", "/var/tmp/"}) {
+      if (!place.starts_with(hidden) && !directory_.starts_with(hidden)) continue;
+      return bad_usage(fmt::format(
+          "member.data_directory: systemd hides {} from the member; choose a directory elsewhere, "
+          "such as in /var/lib/holdfast",
+          hidden));
+    }
+    return {};
+  }
+
+  StepResult plan_unit() {
+    return check_sandbox().and_then([this] { return plan_program(); }).and_then([this] {
+      return plan_data_drop_in();
+    });
+  }
+
   StepResult plan_data_drop_in() {
     if (is_local() || directory_.starts_with("/var/lib/holdfast/")) return {};
     if (directory_.find_first_of("\"\\%\n") != std::string::npos)
@@ -261,13 +334,21 @@ class Installation {
     need_ = std::max(need_, need_of_key(key));
   }
 
+  // A file that was put in its place by hand has whatever mode it was given.
+  bool has_wrong_mode() const {
+    if (!installed_ || is_local()) return false;
+    const bool has_key = installed_->tls && installed_->tls->pems.key.is_inside();
+    return !is_readable_by(request_.target, account_) ||
+           (has_key && !is_private_to(request_.target, account_));
+  }
+
   // A file that names PEM files equals one that has their texts inside.
   void compare_files() {
     std::string before = installed_text_.value_or("");
     if (installed_ && !is_local()) {
       if (const auto whole = with_pem_inside(*installed_, request_.target)) before = whole->text;
     }
-    is_file_new_ = before != config_.text;
+    is_file_new_ = before != config_.text || has_wrong_mode();
     if (!is_file_new_) return;
     need_ = std::max(need_, Need::kWrite);
     if (!installed_ || !has_same_addresses(installed_->self->reached, config_.self->reached))
@@ -301,8 +382,9 @@ class Installation {
     if (path_exists(beside_file("to-restart"))) need_ = Need::kRestart;
     compare_files();
     compare_process();
-    if (auto planned = plan_program().and_then([this] { return plan_data_drop_in(); }); !planned)
-      return planned;
+    StepResult planned = plan_unit();
+    if (planned && (is_file_new_ || !drop_ins_.empty())) planned = check_with_program();
+    if (!planned) return planned;
     if (!process_.is_enabled()) need_ = std::max(need_, Need::kWrite);
     report_.action = report_.is_running ? need_ : Need::kStart;
     if (request_.supervisor == Supervisor::kNobody)
@@ -337,7 +419,8 @@ class Installation {
       if (done) done = put_file(file, text, 0644, ::getegid());
     // The file of a trial must not push out the one from before the restore.
     const bool was_on_trial = installed_ && installed_->heritage.is_on_trial;
-    if (done && is_file_new_ && installed_text_ && !is_local() && !was_on_trial)
+    if (done && is_file_new_ && installed_text_ && installed_text_ != config_.text && !is_local() &&
+        !was_on_trial)
       done = put_config(beside_file("previous"), *installed_text_);
     return done && is_file_new_ ? put_config(request_.target, config_.text) : done;
   }
@@ -388,10 +471,24 @@ class Installation {
 
   bool joins_heir() const { return config_.cluster == request_.ids.new_cluster; }
 
+  // Finds what would keep the heir from starting here, while the old cluster still runs.
+  StepResult check_heir() {
+    const auto checked = [this] {
+      const ActingAs member(account_);
+      return real::check_before_start(config_);
+    }();
+    if (!checked && checked.error().code == real::ExitCode::kUsage)
+      return bad_usage(checked.error().text);
+    // The mark of a service is set aside together with the old data.
+    report_.is_of_service = false;
+    return plan_unit().and_then([this] { return check_with_program(); });
+  }
+
   // A member that has the heir's file may have voted.  If it has lost its data since, it must not
   // get the backup again, because it has forgotten its promises.
-  StepResult stage() const {
-    if (!joins_heir() || !is_founder() || is_machine_of(config_.cluster)) return {};
+  StepResult stage() {
+    if (!joins_heir() || is_machine_of(config_.cluster)) return {};
+    if (auto fits = check_heir(); !fits || !is_founder()) return fits;
     return from_store(real::check_on_disk(config_))
         .and_then([this] { return provide_directory(directory_, account_); })
         .and_then([this] {

@@ -31,8 +31,6 @@ struct MachineReport {
   std::string file{};
   // Warnings and hints for the operator.
   std::vector<std::string> notes{};
-  // The release of the machine's `holdfast`.  Its process may be older.
-  std::string release{};
 
   // The owner of the data directory.  Both are 0 if no member has run there.
   std::uint64_t cluster = 0;
@@ -40,12 +38,12 @@ struct MachineReport {
   std::uint64_t free_bytes = 0;
   bool is_running = false;
   bool is_of_service = false;
+  // A drop-in of the unit names the program.
+  bool has_program = false;
   // A restore has been broken off while it exchanged the data, so the machine refuses to start.
   bool is_swapping = false;
 
-  // The steps of a restore set these: the folder old.N that has the earlier data, if any, and
-  // whether the restore is committed there.
-  std::string old_folder{};
+  // The restore that the request names is committed on the machine.
   bool is_committed = false;
   // The metadata and end of a stopped directory, if it can be opened (see Machine).
   std::optional<Restored> stored{};

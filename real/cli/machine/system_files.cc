@@ -2,6 +2,10 @@
 
 #include <cerrno>
 #include <fstream>
+#include <iterator>
+#include <optional>
+#include <set>
+#include <sstream>
 
 #include <fcntl.h>
 #include <grp.h>
@@ -51,25 +55,107 @@ int write_whole_draft(const fs::path& draft, const std::string& text, mode_t mod
   return ::fsync(out.get()) == 0 ? 0 : errno;
 }
 
+std::optional<struct stat> status_at(const fs::path& path) {
+  struct stat found = {};
+  return ::stat(path.c_str(), &found) == 0 ? std::optional(found) : std::nullopt;
+}
+
+// With a slash at its end, a path makes every call follow a link in its last place.
+fs::path without_last_slash(const fs::path& path) {
+  return path.has_filename() ? path : path.parent_path();
+}
+
+// Returns true if only root can change where this absolute path leads.
+bool is_fixed_by_root(const fs::path& path, int links_left = 8) {
+  if (!path.has_relative_path()) return true;
+  const fs::path above = path.parent_path();
+  if (!is_fixed_by_root(above, links_left)) return false;
+  const auto folder = status_at(above);
+  if (folder && (folder->st_uid != 0 || (folder->st_mode & (S_IWGRP | S_IWOTH)) != 0)) return false;
+  std::error_code no_link;
+  const fs::path target = without_last_slash(above / fs::read_symlink(path, no_link));
+  return no_link || (links_left > 0 && is_fixed_by_root(target, links_left - 1));
+}
+
+std::optional<Account> packaged_account() {
+  // NOLINTNEXTLINE(concurrency-mt-unsafe): users are looked up on one thread only
+  const passwd* const entry = ::getpwnam("holdfast");
+  return entry != nullptr ? std::optional(Account{entry->pw_uid, entry->pw_gid}) : std::nullopt;
+}
+
+// Gives away an empty directory.  Returns 0 or an errno value.
+int give_if_empty(const fs::path& path, Account account) {
+  const int no_link = is_fixed_by_root(path) ? 0 : O_NOFOLLOW;
+  const real::Descriptor folder = real::open_descriptor(path, O_RDONLY | O_DIRECTORY | no_link);
+  // The name may lead elsewhere by now, so the open directory is looked at too.
+  if (!folder.is_open() || has_contents(path) ||
+      has_contents("/proc/self/fd/" + std::to_string(folder.get())))
+    return 0;
+  return ::fchown(folder.get(), account.user, account.group) == 0 ? 0 : errno;
+}
+
 }  // namespace
 
 Account account_for(const std::string& directory) {
   const Account own{::geteuid(), ::getegid()};
   if (own.user != 0) return own;
-  struct stat found = {};
-  const bool is_used = has_contents(directory) && ::stat(directory.c_str(), &found) == 0;
-  // NOLINTNEXTLINE(concurrency-mt-unsafe): only `holdfast install` looks up users, on one thread
-  const passwd* const entry = is_used ? ::getpwuid(found.st_uid) : ::getpwnam("holdfast");
-  if (entry != nullptr) return {entry->pw_uid, entry->pw_gid};
-  return is_used ? Account{found.st_uid, found.st_gid} : own;
+  const fs::path path = without_last_slash(directory);
+  const auto packaged = packaged_account();
+  const auto found = status_at(path);
+  if (!found || found->st_uid == 0 || !has_contents(path)) return packaged.value_or(own);
+  const auto above = status_at(path.parent_path());
+  const bool is_in_own_folder =
+      is_fixed_by_root(path.parent_path()) && above && above->st_uid == found->st_uid;
+  if (packaged && !is_in_own_folder && !is_fixed_by_root(path)) return *packaged;
+  // NOLINTNEXTLINE(concurrency-mt-unsafe): users are looked up on one thread only
+  const passwd* const entry = ::getpwuid(found->st_uid);
+  return {found->st_uid, entry != nullptr ? entry->pw_gid : found->st_gid};
 }
 
+SetupResult<void> check_account(const std::string& directory, Account account) {
+  if (::geteuid() != 0) return {};
+  if (account.user != 0) {
+    const auto found = status_at(directory);
+    if (!found || found->st_uid == account.user || !has_contents(directory)) return {};
+    return tl::unexpected(SetupError{
+        directory + ": is not empty, and does not belong to the member's user; see that no link "
+                    "leads elsewhere, and give it to the user holdfast",
+        real::ExitCode::kStorage});
+  }
+  const auto packaged = packaged_account();
+  for (fs::path at = directory; packaged && at.has_relative_path(); at = at.parent_path()) {
+    if (const auto found = status_at(at); found && found->st_uid == packaged->user) {
+      return bad_usage(at.string() +
+                       ": belongs to the user holdfast, so root keeps no data of its "
+                       "own there; run the command as that user, or choose another data directory");
+    }
+  }
+  return {};
+}
+
+bool is_readable_by(const fs::path& file, Account account) {
+  const ActingAs member(account);
+  return ::access(file.c_str(), R_OK) == 0;
+}
+
+bool is_private_to(const fs::path& file, Account account) {
+  const auto found = status_at(file);
+  return found && (found->st_mode & S_IRWXO) == 0 &&
+         ((found->st_mode & S_IRWXG) == 0 || found->st_gid == account.group);
+}
+
+// Root works only where no other user can plant a link on the way.  The member does the rest.
 SetupResult<void> provide_directory(const std::string& directory, Account account) {
-  if (const int code = make_folders(directory, 0700)) return result_of_write(code, directory);
-  if (account.user == ::geteuid() || has_contents(directory)) return {};
-  // A link is not followed, because the member's user could have made it.
-  const bool is_given = ::lchown(directory.c_str(), account.user, account.group) == 0;
-  return result_of_write(is_given ? 0 : errno, directory);
+  const fs::path path = without_last_slash(directory);
+  int code = 0;
+  if (account.user != ::geteuid() && is_fixed_by_root(path.parent_path())) {
+    code = make_folders(path, 0700);
+    if (code == 0) code = give_if_empty(path, account);
+  }
+  const ActingAs member(account);
+  if (code == 0) code = make_folders(path, 0700);
+  if (code == 0 && ::access(path.c_str(), W_OK) != 0) code = errno;
+  return result_of_write(code, path);
 }
 
 // The saved user id stays 0, so that the destructor can return to it.
@@ -121,15 +207,21 @@ SetupResult<void> drop_file(const fs::path& path) {
   return result_of_write(real::machine_files().sync_directory(path.parent_path()), path);
 }
 
-bool sets_program(const fs::path& folder) {
+std::vector<std::string> command_in(const fs::path& folder) {
+  std::set<fs::path> files;
   std::error_code error;
-  for (fs::directory_iterator at(folder, error), end; !error && at != end; at.increment(error)) {
-    if (at->path().extension() != ".conf") continue;
-    std::ifstream lines(at->path());
-    for (std::string line; std::getline(lines >> std::ws, line);)
-      if (line.starts_with("ExecStart=") || line.starts_with("ExecStart ")) return true;
+  for (fs::directory_iterator at(folder, error), end; !error && at != end; at.increment(error))
+    if (at->path().extension() == ".conf") files.insert(at->path());
+  std::vector<std::string> words;
+  for (const fs::path& file : files) {
+    std::ifstream lines(file);
+    for (std::string line; std::getline(lines >> std::ws, line);) {
+      if (!line.starts_with("ExecStart=") && !line.starts_with("ExecStart ")) continue;
+      std::istringstream command(line.substr(line.find('=') + 1));
+      words.assign(std::istream_iterator<std::string>(command), {});
+    }
   }
-  return false;
+  return words;
 }
 
 }  // namespace holdfast::tools

@@ -4,6 +4,7 @@
 
 #include <filesystem>
 #include <string>
+#include <vector>
 
 #include <sys/types.h>
 
@@ -16,10 +17,19 @@ struct Account {
   gid_t group = 0;
 };
 
-// Returns the account that runs the member of this data directory: the owner of a directory that is
-// not empty, or else the user `holdfast`.  Without that user, and unless this process is root's, it
-// is the account of this process.
+// Returns the account that runs the member of this data directory: the user `holdfast`, or another
+// owner of a directory that is not empty, unless that is root or a planted link could lead there.
+// If this process is not root's, or there is neither, it is the account of this process.
 Account account_for(const std::string& directory);
+
+// Fails if root must not work in the data directory with the rights of `account`.
+SetupResult<void> check_account(const std::string& directory, Account account);
+
+// Returns true if `account` can read the file.
+bool is_readable_by(const std::filesystem::path& file, Account account);
+
+// Returns true if only the file's owner and the group of `account` have access to it.
+bool is_private_to(const std::filesystem::path& file, Account account);
 
 // Creates the data directory if it is missing, and gives it to `account` if it is empty.
 SetupResult<void> provide_directory(const std::string& directory, Account account);
@@ -54,7 +64,7 @@ SetupResult<void> put_empty_file(const std::filesystem::path& path);
 // Durably removes the file, if it exists.
 SetupResult<void> drop_file(const std::filesystem::path& path);
 
-// Returns true if a drop-in in `folder` sets the command of its systemd unit.
-bool sets_program(const std::filesystem::path& folder);
+// Returns the words of the command that the drop-ins in `folder` give their systemd unit, if any.
+std::vector<std::string> command_in(const std::filesystem::path& folder);
 
 }  // namespace holdfast::tools

@@ -23,7 +23,7 @@ ALL = (1, 2, 3)
 def wait_for(fact):
     end = time.monotonic() + 120
     while not fact():
-        assert time.monotonic() < end, "waited in vain"
+        assert time.monotonic() < end, "waited without success"
         time.sleep(0.05)
 
 
@@ -320,3 +320,82 @@ def test_trouble_with_ssh_is_named(host, answer, code, advice):
     for call in (host.folder / "ssh-calls").read_text().splitlines():
         assert re.search(r"BatchMode=yes -- 0x7f000001 (sudo -n )?holdfast install [\w -]+ -$",
                          call)
+
+
+def test_a_key_in_its_place_is_hidden(host):
+    host.new_cluster("--tls")
+    text = host.whole("t/member1")
+    host.installed(1).parent.mkdir()
+    host.installed(1).write_text(text)
+    host.installed(1).chmod(0o644)
+    words = ("holdfast", "install", "--no-systemd", host.installed(1))
+    assert "holdfast init --running" in host.run(*words, "--found")
+    assert host.installed(1).stat().st_mode & 0o777 == 0o640
+    assert "nothing to do" in host.run(*words)
+
+
+def test_a_program_that_cannot_read_the_new_file_keeps_the_old_one(host):
+    host.new_cluster("--pem-files")
+    program = host.script("ledger", 'grep "PRIVATE KEY" "$3" && exit 2; exec holdfastd "$@"')
+    shutil.copytree(host.file(1).parent, host.etc / "holdfast")
+    before = {file: file.read_bytes() for file in host.etc.glob("holdfast/*")}
+    host.add(1, "# a comment")
+    assert "build the service with release" in host.install(1, "--program", program, code=2)
+    drop_in = host.etc / "systemd/system/holdfastd@t-1.service.d/override.conf"
+    drop_in.parent.mkdir(parents=True)
+    drop_in.write_text(f"[Service]\nExecStart=\nExecStart={program} --config /etc/%i.toml\n")
+    for flags in ([], ["--dry-run"]):
+        said = host.install(1, *flags, code=2)
+        assert "build the service with release" in said and "PRIVATE KEY" not in said
+    assert {file: file.read_bytes() for file in host.etc.glob("holdfast/*")} == before
+    assert host.calls() == []
+
+
+def as_root(host, script):
+    """Runs the script with an /etc and a /var/lib of its own, as the package leaves them."""
+    if os.geteuid() != 0 or subprocess.run(["unshare", "-m", "true"]).returncode:
+        pytest.skip("this takes root, and a mount namespace")
+    (host.etc / "passwd").write_text("root:x:0:0::/:/bin/sh\nholdfast:x:4321:4321::/:/bin/sh\n")
+    return host.run("unshare", "-m", "sh", "-ec", f"""
+        cp /etc/ld.so.cache etc; mkdir -m 755 lib; chmod 755 etc
+        mount --bind etc /etc; mount --bind lib /var/lib; unset HOLDFAST_ETC
+        install -d -o 4321 -g 4321 -m 750 /var/lib/holdfast
+        {script}""")
+
+
+def test_root_follows_no_link_of_the_member(host):
+    for output, data in (("t", "holdfast"), ("deep", "holdfast/a/b")):
+        host.new_cluster("--no-tls", output=output)
+        file = host.folder / output / "member1/t-1.toml"
+        file.write_text(file.read_text().replace(str(host.folder / "data"), f"/var/lib/{data}"))
+    said = as_root(host, """
+        try() { holdfast install --no-systemd "$@" >&2 && echo done || echo refused; }
+        mkdir -p lib/full lib/empty; touch lib/full/letters
+        ln -s ../full lib/holdfast/t-1
+        { cat t/member1/t-1.toml; printf '\\0'; } |
+            try --name t-1 --step swap --old-cluster 1 --new-cluster 2 -
+        try --found t/member1
+        ln -sfn ../empty lib/holdfast/t-1; ln -s ../empty lib/holdfast/a
+        try --found t/member1; try --found deep/member1; try --found --etc image t/member1
+        rm lib/holdfast/*; install -d -o 4321 lib/holdfast/t-1; mkfifo lib/holdfast/t-1/identity
+        try t/member1
+        rm -r lib/holdfast/*; mkdir lib/holdfast/t-1
+        try --found t/member1; try --found --name deep deep/member1
+        chown 0:0 etc/holdfast/t-1.toml; chmod 600 etc/holdfast/t-1.toml
+        try /etc/holdfast/t-1.toml""")
+    assert re.findall(r"(?m)^(?:done|refused)$", said) == ["refused"] * 6 + ["done"] * 3, said
+    lib = host.folder / "lib"
+    assert [file.name for file in lib.glob("[fe]*/*")] == ["letters"]
+    assert (lib / "full").stat().st_uid == (lib / "empty").stat().st_uid == 0
+    assert [file.stat().st_uid for file in lib.glob("holdfast/**/may-found")] == [4321] * 2
+    assert host.installed(1).stat().st_gid == 4321
+
+
+def test_a_directory_that_the_unit_hides_is_refused(host):
+    host.new_cluster("--no-tls")
+    said = as_root(host, """
+        for place in /home /tmp; do
+            sed "s|$PWD/data|$place/holdfast-none|" t/member1/t-1.toml >t-1.toml
+            holdfast install --dry-run t-1.toml || echo "exit $?"
+        done""")
+    assert "hides /home/" in said and "hides /tmp/" in said and said.count("exit 2") == 2
