@@ -197,8 +197,12 @@ class Application {
       return {};
     }
     const bool founds = folder_.pending.first_start && one.config.self->id != NodeId{};
-    if (report) report = founds ? machine.found() : machine.install();
     if (!report) return failure_at(one, report.error());
+    const std::vector<std::string> shown = report->notes;
+    report = founds ? machine.found() : machine.install();
+    if (!report) return failure_at(one, report.error());
+    for (const std::string& note : report->notes)
+      if (std::ranges::count(shown, note) == 0) say("Note: " + name + ": " + note + ".");
     say(name +
         (report->action == MachineReport::Action::kStart ? " has started" : " has its file"));
     return {};

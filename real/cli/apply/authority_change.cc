@@ -1,5 +1,6 @@
 #include "real/cli/apply/authority_change.h"
 
+#include <algorithm>
 #include <array>
 #include <ctime>
 #include <utility>
@@ -122,6 +123,7 @@ class AuthorityChange {
     ApplyOptions preview = options_;
     preview.dry_run = true;
     if (done && !options_.yes) done = apply_folder(folder_.path, preview);
+    if (done) done = check_quorum();
     if (done) done = ask_operator(question(first), options_);
     options_.yes = true;
     if (done) done = apply();
@@ -179,6 +181,24 @@ class AuthorityChange {
                       for_shell(folder_.path)));
     }
     return {};
+  }
+
+  // The change cuts off each member that it leaves out.  If it skips all, it only edits the folder.
+  SetupResult<void> check_quorum() const {
+    const auto is_worked_on = [this](const Holder& one) {
+      return one.is_machine() && options_.includes(one.name);
+    };
+    if (std::ranges::none_of(folder_.holders, is_worked_on)) return {};
+    if (!folder_.pending.joining.empty()) {
+      return refusal(fmt::format("{} has not joined yet; first run `holdfast apply {}`",
+                                 folder_.pending.joining.begin()->first,
+                                 for_shell(folder_.path)));
+    }
+    const auto included = std::ranges::count_if(folder_.holders, [this](const Holder& one) {
+      return one.listed_as != NodeId{} && options_.includes(one.name);
+    });
+    if (2 * included > std::ssize(folder_.members())) return {};
+    return refusal("the change needs a majority of the members; bring them back, and skip fewer");
   }
 
   SetupResult<void> enter(Pending::Stage stage) {

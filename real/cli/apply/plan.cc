@@ -97,6 +97,17 @@ class Planner {
     return folder_.pending.first_start && holder.is_machine() && holder.config.self->id != NodeId{};
   }
 
+  // After a change of the authorities, no machine answers a copy of the folder from before it.
+  bool may_undo_authorities(const Holder& holder) const {
+    const Sighting& seen = sightings_.at(holder.name);
+    const auto changes = [&](const char* key) {
+      return std::ranges::count(seen.report.changed_keys, key) != 0;
+    };
+    const bool had_tls = real::values_by_key(seen.report.file).contains("tls.authority");
+    return !folder_.present && !seen.branch && seen.report.is_running && had_tls &&
+           (changes("tls.authority") || changes("tls.client_authority")) && options_.only.empty();
+  }
+
   std::string contradiction_of(const Holder& holder) const {
     if (!sightings_.contains(holder.name))
       return founds(holder) ? "the first start needs all members, also " + holder.name : "";
@@ -104,6 +115,13 @@ class Planner {
       return fmt::format(
           "the key of {0} is revoked; replace that member, or run `holdfast "
           "renew-certificates {1} {0} --new-key`",
+          holder.name,
+          path_);
+    }
+    if (may_undo_authorities(holder)) {
+      return fmt::format(
+          "{0} runs with other authorities than {1} has, which may be an old copy; use the newest "
+          "folder or, to replace the machines' authorities, name the machines after {1}",
           holder.name,
           path_);
     }
@@ -119,6 +137,17 @@ class Planner {
           listed.id.value);
     }
     const auto joins = folder_.pending.joining.find(holder.name);
+    if (joins != folder_.pending.joining.end() && has_member(folder_, joins->second) &&
+        holder.listed_as == NodeId{} && std::ranges::count(change_.add, own.address.text()) == 0) {
+      return fmt::format(
+          "{} cannot replace member {}, because {} on {} has the data of a former member; stop "
+          "that member and empty the directory, or delete {}",
+          holder.name,
+          joins->second,
+          holder.config.self->data_directory,
+          own.address.host,
+          for_shell(folder_.path / holder.name));
+    }
     if (joins == folder_.pending.joining.end() || joins->second == 0 || !holder.config.tls ||
         !folder_.present || !has_member(folder_, joins->second) ||
         std::ranges::any_of(folder_.holders, [&](const Holder& one) {
@@ -198,7 +227,12 @@ class Planner {
     if (change_.two && !change_.add.empty())
       note("two members survive no failure; add a third one");
     for (const Holder& holder : folder_.holders) {
-      if (folder_.pending.leaving.contains(holder.name)) {
+      const bool leaves = folder_.pending.leaving.contains(holder.name);
+      if (leaves && holder.listed_as != NodeId{} && folder_.list.goal.empty() &&
+          std::ranges::count(change_.remove, holder.listed_as) == 0) {
+        note("{} stays a member, and gets no new file, until its successor is applied",
+             holder.name);
+      } else if (leaves) {
         step("stop {} on {} if it can be reached, {}and move its folder into {}",
              holder.name,
              holder.config.self->reached.address.host,

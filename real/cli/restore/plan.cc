@@ -289,7 +289,7 @@ class RestorePlanner {
                       fmt::join(edits, ", ")));
     }
     const Machine machine(holder.config);
-    if (source_.backup.is_of_service && machine.is_local() && holder.program().empty()) {
+    if (source_.backup.is_of_service && !seen->has_program && holder.program().empty()) {
       return bad_usage("the log belongs to a service; write the path of its program into " +
                        (folder_.path / holder.name / Holder::kProgramFile).string());
     }

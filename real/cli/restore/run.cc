@@ -76,9 +76,10 @@ class RestoreRun {
   SetupResult<void> begin(const real::BackupChanges& changes) {
     const auto staged = copy_backup(changes).and_then([this] {
       return until_failure([this](RestoreTarget& one) {
-        if (!one.is_member) return SetupResult<void>();
-        say(one.holder.name + ": writing the backup beside its data");
-        return without_report(one.machine.stage(one.ids, copy_));
+        if (one.is_left_out) return SetupResult<void>();
+        // A listener gets no backup, and only checks that it could start.
+        if (one.is_member) say(one.holder.name + ": writing the backup beside its data");
+        return without_report(one.machine.stage(one.ids, one.is_member ? copy_ : ""));
       });
     });
     if (staged) return enter(RestoreStage::kSwap).and_then([this] { return try_out(); });
@@ -94,7 +95,7 @@ class RestoreRun {
     if (record_.stage == RestoreStage::kStage) return give_up_staging();
     if (record_.stage == RestoreStage::kPutBack) return put_back();
     if (is_committed() || options_.may_replace(record_.new_cluster) || is_committed_elsewhere()) {
-      if (!options_.undoes) return commit();
+      if (!options_.undoes) return check_not_undone().and_then([this] { return commit(); });
       return refusal("it is too late to undo the restore; finish it with " + command_);
     }
     return options_.undoes ? undo() : try_out();
@@ -111,7 +112,12 @@ class RestoreRun {
   // Gives each machine that is worked on its configuration in the new cluster.
   SetupResult<void> aim(const real::Heritage& heritage) {
     targets_.clear();
-    for (const Holder& holder : folder_.holders) {
+    // The members come first, so that no other machine is stopped unless they all have swapped.
+    std::vector<std::reference_wrapper<const Holder>> holders(folder_.holders.begin(),
+                                                              folder_.holders.end());
+    std::ranges::stable_partition(
+        holders, [this](const Holder& one) { return record_.seats.contains(one.name); });
+    for (const Holder& holder : holders) {
       const auto found = record_.machines.find(holder.name);
       if (found == record_.machines.end() || record_.skipped.contains(holder.name)) continue;
       const bool is_left_out = record_.left_out.contains(holder.name);
@@ -200,6 +206,47 @@ class RestoreRun {
       auto keys = real::values_by_key(seen->file);
       return seen->is_committed || (keys["cluster.id"] == std::to_string(one.ids.new_cluster) &&
                                     !keys.contains("cluster.on_trial"));
+    });
+  }
+
+  // Until the machines have their marks, another copy of the folder can undo the restore.  A commit
+  // would then set aside the data of the cluster that works.
+  SetupResult<void> check_not_undone() {
+    const auto is_final = [this](const Holder& one) {
+      return one.config.cluster == record_.new_cluster && !one.config.heritage.is_on_trial;
+    };
+    if (options_.may_replace(record_.new_cluster) || std::ranges::any_of(folder_.holders, is_final))
+      return {};
+    std::size_t restored = 0;
+    std::size_t undone = 0;
+    (void)on_all([&](RestoreTarget& one) {
+      if (!one.is_member) return SetupResult<void>();
+      return one.machine.look(one.ids).map([&](const MachineReport& seen) {
+        if (seen.is_swapping) return;
+        const bool has_new_file =
+            real::values_by_key(seen.file)["cluster.id"] == std::to_string(record_.new_cluster);
+        if (seen.cluster == record_.new_cluster) {
+          ++restored;
+        } else if (seen.cluster != 0 || !has_new_file) {
+          ++undone;
+        }
+      });
+    });
+    if (2 * restored > record_.seats.size()) return {};
+    if (2 * undone <= record_.seats.size()) {
+      return tl::unexpected(SetupError{
+          fmt::format("too few members show the restored data, so nothing was changed; repair the "
+                      "machines, and run {}; if most are gone for good, add --skip for each, and "
+                      "--instead-of {}",
+                      command_,
+                      record_.new_cluster),
+          real::ExitCode::kNoAnswer});
+    }
+    record_.stage = RestoreStage::kPutBack;
+    return record_.close(folder_).and_then([]() -> SetupResult<void> {
+      return refusal(
+          "another copy of the folder has undone that restore, so it is given up, and "
+          "no machine was changed");
     });
   }
 
@@ -315,6 +362,10 @@ class RestoreRun {
       // A machine that was skipped still has the old data.
       return one.machine.look(one.ids)
           .and_then([&](const MachineReport& seen) {
+            // It may have missed earlier restores too.
+            if (std::ranges::count(record_.old_earlier_ids, seen.cluster) != 0 ||
+                options_.may_replace(seen.cluster))
+              one.ids.old_cluster = seen.cluster;
             const bool is_swapped = seen.cluster == one.ids.new_cluster && !seen.is_swapping;
             return is_swapped ? Machine::Outcome(seen) : one.machine.swap(one.ids);
           })
@@ -365,6 +416,20 @@ class RestoreRun {
     });
   }
 
+  // The backup lacks these revocations, so a later restore needs them from the folder.
+  SetupResult<void> remember_left_out() const {
+    KeyNames keys;
+    for (const Holder& holder : folder_.holders)
+      if (const auto own = holder.certificate(); own && record_.left_out.contains(holder.name))
+        keys[own->key] = own->name;
+    for (const Holder& holder : folder_.holders)
+      if (const auto own = holder.certificate(); own && !record_.left_out.contains(holder.name))
+        keys.erase(own->key);
+    if (keys.empty()) return {};
+    keys.merge(folder_.revoked_keys());
+    return remember_revoked(folder_.model().config.file, keys);
+  }
+
   SetupResult<void> commit() {
     // A later run only fetches the skipped machines, and must keep what has been noted since.
     if (!is_committed()) {
@@ -390,6 +455,7 @@ class RestoreRun {
                          "run " +
                              command_ + ", with --skip for a machine that stays away");
     }
+    if (auto remembered = remember_left_out(); !remembered) return remembered;
     for (const Holder& holder : folder_.holders) {
       if (!record_.left_out.contains(holder.name)) continue;
       if (auto retired = folder_.retire(holder.name); !retired) return retired;
