@@ -15,6 +15,7 @@ import pytest
 COMMANDS = ("holdfast new-cluster --name demo --tls --data /data node1 node2 node3",
             "holdfast new-member demo node4")
 INSTALL = "holdfast install --no-systemd --etc /conf --name demo"
+DRAWN_IDS = set()
 
 
 def run(folder, command):
@@ -39,7 +40,12 @@ def with_id(text, cluster, more=""):
 
 
 def new_id(folder):
-    return int(json.loads(run(folder, "holdfast check-backup --json backup"))["restored_cluster"])
+    """An id comes from the clock, in 64ths of a second, so two quick calls could get the same."""
+    drawn = DRAWN_IDS.copy()
+    while drawn == DRAWN_IDS:
+        told = json.loads(run(folder, "holdfast check-backup --json backup"))
+        DRAWN_IDS.add(cluster := int(told["restored_cluster"]))
+    return cluster
 
 
 def write_steps(folder, template):
