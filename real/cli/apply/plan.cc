@@ -190,11 +190,12 @@ class Planner {
   }
 
   SetupResult<void> add_restarts() {
-    std::ranges::stable_partition(plan_.restarts, [this](const std::string& name) {
-      const auto status = folder_.statuses.find((*folder_.find(name))->listed_as);
-      return status == folder_.statuses.end() ||
-             status->second.role != real::MemberRole::kCoordinator;
-    });
+    std::stable_partition(
+        plan_.restarts.begin(), plan_.restarts.end(), [this](const std::string& name) {
+          const auto status = folder_.statuses.find((*folder_.find(name))->listed_as);
+          return status == folder_.statuses.end() ||
+                 status->second.role != real::MemberRole::kCoordinator;
+        });
     // A voter may lack a coordinator during an election.  The restart itself waits for one.
     for (const auto& [id, status] : folder_.statuses)
       if (status.status == Status::kVoting) starting_.push_back(id);

@@ -115,8 +115,9 @@ class RestoreRun {
     // The members come first, so that no other machine is stopped unless they all have swapped.
     std::vector<std::reference_wrapper<const Holder>> holders(folder_.holders.begin(),
                                                               folder_.holders.end());
-    std::ranges::stable_partition(
-        holders, [this](const Holder& one) { return record_.seats.contains(one.name); });
+    std::stable_partition(holders.begin(), holders.end(), [this](const Holder& one) {
+      return record_.seats.contains(one.name);
+    });
     for (const Holder& holder : holders) {
       const auto found = record_.machines.find(holder.name);
       if (found == record_.machines.end() || record_.skipped.contains(holder.name)) continue;
