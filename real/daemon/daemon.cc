@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include <fcntl.h>
 #include <signal.h>
 #include <string.h>
 #include <time.h>
@@ -38,6 +39,7 @@
 #include "real/member/member.h"
 #include "real/member/stop_signals.h"
 #include "real/record/flight_record.h"
+#include "real/wire/descriptor.h"
 
 namespace holdfast::real {
 namespace {
@@ -531,15 +533,33 @@ void raise_limits(Journal& journal) {
                {"next", "raise the hard limit of open files (LimitNOFILE=, ulimit -Hn)"}});
 }
 
+// What lasts while the member is started again within this process.
+struct AcrossBoots {
+  const Signals& signals;
+  StopSignals& stop;
+  Descriptor presence = {};
+};
+
+// Between two boots the data directory is unlocked for a moment.  This second kind of lock on the
+// same file tells `holdfast install` that the process still runs.  It keeps nobody out.
+Descriptor show_presence(const std::string& directory) {
+  Descriptor file = open_descriptor(directory + "/lock", O_RDONLY);
+  struct flock lock = {};
+  lock.l_type = F_RDLCK;
+  maybe(::fcntl(file.get(), F_OFD_SETLK, &lock) == 0);
+  return file;
+}
+
 // Runs the member that `config` describes, and returns its exit code.  Returns nullopt if the
 // member must be started again in this process, with `config` as this call has updated it.
 std::optional<ExitCode> run_member(Config& config,
                                    Journal& journal,
-                                   const Signals& signals,
-                                   StopSignals& stop,
+                                   AcrossBoots& process,
                                    const DaemonOptions& options) {
+  auto& [signals, stop, presence] = process;
   const auto member = Member::open(config, journal, options.extras);
   if (!member) return member.error();
+  if (!presence.is_open()) presence = show_presence(config.self->data_directory);
   // Another process could have joined the cluster with this data directory while this one was
   // starting.  The directory then has a member id that `config` lacks, so it is read again.
   if ((*member)->node().options().self != config.self->id) config = with_given_id(config);
@@ -579,6 +599,7 @@ ExitCode run_daemon(const Config& config, Journal& journal, const DaemonOptions&
   const Signals signals;
   signals.hold_back();
   StopSignals stop(Signals::kNumbers);
+  AcrossBoots process{signals, stop};
   Config own = with_given_id(config);
   DaemonOptions of_boot = options;
   for (int boots = 2;; ++boots) {
@@ -589,7 +610,7 @@ ExitCode run_daemon(const Config& config, Journal& journal, const DaemonOptions&
          {"member", own.self->id == NodeId{} ? "none" : std::to_string(int{own.self->id.value})},
          {"data_directory", own.self->data_directory}});
     raise_limits(journal);
-    if (const auto code = run_member(own, journal, signals, stop, of_boot)) return *code;
+    if (const auto code = run_member(own, journal, process, of_boot)) return *code;
     // Each boot gets its own trace file and recording, so that none is overwritten.
     const std::string suffix = "." + std::to_string(boots);
     if (!options.trace_file.empty()) of_boot.trace_file = options.trace_file + suffix;

@@ -57,7 +57,16 @@ std::string last_line_after(const fs::path& file, off_t offset) {
 
 bool is_directory_in_use(const std::string& directory) {
   const real::Descriptor lock = real::open_descriptor(directory + "/lock", O_RDONLY | O_NONBLOCK);
-  return lock.is_open() && ::flock(lock.get(), LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+  // A daemon that boots its member again has only this lock for a moment (real/daemon/daemon.cc).
+  const auto has_daemon = [&] {
+    struct flock other = {};
+    other.l_type = F_WRLCK;
+    return ::fcntl(lock.get(), F_OFD_GETLK, &other) == 0 && other.l_type != F_UNLCK;
+  };
+  if (!lock.is_open()) return false;
+  if (has_daemon()) return true;
+  if (::flock(lock.get(), LOCK_SH | LOCK_NB) != 0) return errno == EWOULDBLOCK;
+  return has_daemon();
 }
 
 // The kernel names the holder of LevelDB's lock, which a member takes soon after its directory's.
@@ -133,6 +142,11 @@ bool MemberProcess::send(int signal) const {
 
 SetupResult<void> MemberProcess::reload() const {
   if (request_.supervisor != Supervisor::kUser) return systemctl({"reload", unit_});
+  // While the member boots, the kernel names no process.
+  const Instant end = real::monotonic_now() + kProcessPatience;
+  while (process_in(directory_) == 0 && is_directory_in_use(directory_) &&
+         real::monotonic_now() < end)
+    real::sleep_until(real::monotonic_now() + kProcessPause);
   if (send(SIGHUP)) return {};
   return tl::unexpected(
       SetupError{directory_ + ": its process cannot be signalled; stop it, and repeat the command",

@@ -1,11 +1,12 @@
 """`holdfast apply` makes the machines match the folder, and can be killed and typed again."""
 
+import fcntl
 import json
 import re
 
 import pytest
 
-from applied import APPLY, NOTHING, ONE_FILE, applied_site  # noqa: F401
+from applied import APPLY, LOCK, NOTHING, ONE_FILE, applied_site  # noqa: F401
 from files_test import WAIT
 
 RESTARTING = '[store]\non_damage = "stop"'
@@ -48,6 +49,21 @@ def test_founding_that_is_killed(site, words):
     site.apply()
     site.has_all()
     site.must("test ! -e t/pending.toml")
+
+
+def test_a_member_shows_its_presence_across_inner_boots(site):
+    """The first start boots each member twice, and unlocks its directory in between."""
+    site.write()
+    site.kill_at(APPLY, "member1 has started")
+    with (site.folder / "t-1/lock").open() as file:
+        def is_present():
+            found = fcntl.fcntl(file, fcntl.F_OFD_GETLK, LOCK.pack(fcntl.F_WRLCK, 0, 0, 0, 0))
+            return LOCK.unpack(found)[0] != fcntl.F_UNLCK
+
+        assert is_present()
+        site.apply()
+        site.must("grep -q first_start_allowed t/member1/t-1.log")
+        assert is_present()
 
 
 def test_rolling_restart(site):
