@@ -53,7 +53,7 @@ bool is_mangled_pem(const std::string& value) {
 }
 
 tl::expected<TlsPems, std::string> pems_in_configuration(const std::string& file) {
-  // A pipe has been read to its end, and opening it again could wait for ever.
+  // A pipe has been read to its end, and opening it again could hang.
   if (std::error_code ignored; std::filesystem::is_other(file, ignored))
     return tl::unexpected(file + ": is not a plain file, so it cannot be read again");
   const auto root = read_config_file(file).and_then(

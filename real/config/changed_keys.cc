@@ -37,7 +37,7 @@ bool is_pem_key(std::string_view key) {
 
 std::string without_pem_texts(const std::string& text) {
   toml::table root = parse_toml(text, "").value_or(toml::table());
-  // Writing the file anew also drops its comments, which may hold an earlier key.
+  // Rewriting the file also drops its comments, which may hold an earlier key.
   bool has_pem = text.find("-----BEGIN") != std::string::npos;
   for (const char* const key : {"certificate", "key", "authority", "client_authority"}) {
     auto* const value = root["tls"][key].as_string();

@@ -251,7 +251,7 @@ class MachineFiles final : public Files {
       background().add([work, argument] { work(argument); });
     } catch (const std::system_error& error) {
       // The background thread could not be started.  The process exits, because LevelDB holds its
-      // mutex during this call, and would wait for ever for work that never runs.
+      // mutex during this call, and would hang, waiting for work that never runs.
       std::_Exit(static_cast<int>(say_no_thread(error)));
     }
   }

@@ -124,7 +124,7 @@ tl::expected<ChildResult, int> run_child(ChildOptions options) {
     each.write_end.close();
   ChildResult result;
   const int error = collect_from(pipes, {&result.output, &result.errors});
-  // After an error, a child that still writes would block for ever on an open pipe.
+  // After an error, a child that still writes would hang on an open pipe.
   for (real::Pipe& each : pipes)
     each.read_end.close();
   const auto status = wait_for_child(*child);

@@ -122,7 +122,7 @@ ClusterClients::ClusterClients(Host host)
     judge_set_.settings()->restored(with_addresses(std::move(list)));
   }
   // The roles in the members' configuration files can enter the log at any time.  So the judge
-  // `settings` is told of a command that sets these roles and never ends.
+  // `settings` sees a command that sets these roles and never ends.
   if (judge_set_.settings() != nullptr) {
     judge_set_.settings()->began(
         std::numeric_limits<std::uint64_t>::max(),
@@ -210,7 +210,7 @@ void ClusterClients::check_clocks_of(sim::NodeSet members) {
 void ClusterClients::restart_all() {
   host_.faults.add(NodeId{}, Instant::never());
   // If the member list has no addresses, those in the configuration files apply, and any later
-  // change of the list can store them.  So the judge `settings` is told of a command that sets the
+  // change of the list can store them.  So the judge `settings` sees a command that sets the
   // new addresses and never ends.
   bool do_files_decide = true;
   properties::SettingsJudge::Values in_files;

@@ -130,7 +130,7 @@ void RestoreClients::keep_streaming(ClientMachine& machine, std::uint64_t number
   --writers_;
 }
 
-// The reader does what the manual asks for when it is told of a loss: it forgets the lost entries,
+// The reader does what the manual asks for when it learns of a loss: it forgets the lost entries,
 // and goes on after the gap.
 void RestoreClients::keep_reading(ClientMachine& machine, std::uint64_t number, Log& seen) {
   std::optional<ClusterClient> client;
