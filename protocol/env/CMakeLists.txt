@@ -1,5 +1,5 @@
 holdfast_layer(env
-  HEADERS at_scope_end.h byte_set.h check.h clock.h disk.h files.h hash.h lowered_limits.h namespaces.h non_voter_network.h network.h node_id.h process.h random.h state_hash.h time.h tracer.h
+  HEADERS amount.h at_scope_end.h byte_set.h check.h clock.h disk.h files.h hash.h lowered_limits.h namespaces.h non_voter_network.h network.h node_id.h process.h random.h state_hash.h time.h tracer.h
   SOURCES check.cc hash.cc)
 
 holdfast_rest_is_for_developers()
