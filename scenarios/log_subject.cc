@@ -29,6 +29,17 @@ std::vector<Operation> drawn_operations(const RunPlan& plan) {
   return draw_operations(world, draw_workload(world.seed, world.length));
 }
 
+// A gap should outlast the constant times of production, which seeds do not lower.  But it is
+// shortened if the cluster's timers are so fast that it would take most of the run's events.
+Duration longest_gap(const ClusterOptions& cluster) {
+  constexpr std::int64_t kPeriodsMax = 750;
+  Duration period = cluster.chosen_interval;
+  if (cluster.elections == Elections::kByElector)
+    period = std::min(period, cluster.heartbeat_interval);
+  if (cluster.steady_load != Duration()) period = std::min(period, cluster.steady_load);
+  return std::min(Duration::seconds(30), period * kPeriodsMax);
+}
+
 }  // namespace
 
 std::span<const Scenario> LogSubject::scenarios() const {
@@ -59,6 +70,19 @@ void LogSubject::redraw(const RunPlan& drawn, RunPlan& plan) const {
   if (drawn.cluster.clients.restores != 0) return;
   if (plan.faults == drawn_faults(drawn)) plan.faults = drawn_faults(plan);
   if (plan.operations == drawn_operations(drawn)) plan.operations = drawn_operations(plan);
+}
+
+Leeway LogSubject::leeway(const RunPlan& plan) const {
+  const ClusterOptions& cluster = plan.cluster;
+  if (cluster.clients.restores != 0) return leeway_of_restores(longest_gap(cluster));
+  const bool finds_copies = cluster.witness_deadline != Duration();
+  const bool repairs = cluster.repairs != 0;
+  return {.nodes = plan.world.nodes,
+          .gap_max = longest_gap(cluster),
+          .admits = [finds_copies, repairs](const sim::Fault& fault) {
+            if (fault.kind == sim::FaultKind::kStaleCopy) return finds_copies;
+            return repairs || !is_damage(fault.kind);
+          }};
 }
 
 std::string LogSubject::validate(const RunPlan& plan) const {

@@ -23,6 +23,7 @@ class LogSubject : public Subject {
   std::string_view impact_of(std::string_view property) const override;
   RunPlan draw(const Scenario& scenario, std::uint64_t seed, sim::Profile profile) const override;
   void redraw(const RunPlan& drawn, RunPlan& plan) const override;
+  Leeway leeway(const RunPlan& plan) const override;
   std::string validate(const RunPlan& plan) const override;
   RunResult run(const RunPlan& plan, StackPool& stacks, const RunHooks& hooks) const override;
 };

@@ -540,6 +540,19 @@ std::span<const Scenario> scenarios() {
   return kScenarios;
 }
 
+bool is_exact(const Scenario& scenario) {
+  constexpr std::array kRandom{draw_swarm,
+                               draw_wipes,
+                               draw_members_only_scenario,
+                               draw_change_members,
+                               draw_damaged_disks,
+                               draw_broken_disks,
+                               draw_clients,
+                               draw_slow_links,
+                               draw_restores};
+  return scenario.draw != nullptr && std::ranges::count(kRandom, scenario.draw) == 0;
+}
+
 const Scenario* find_scenario(std::string_view name) {
   for (const Scenario& scenario : scenarios()) {
     if (scenario.name == name) return &scenario;

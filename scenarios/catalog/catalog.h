@@ -18,6 +18,10 @@ std::span<const Scenario> scenarios();
 // Returns null if no scenario has this name.
 const Scenario* find_scenario(std::string_view name);
 
+// Returns true if the point of this scenario is its exact sequence of faults and operations.  Its
+// plans are then not transformed (plan/transform.h), except where the default scenario plays them.
+bool is_exact(const Scenario& scenario);
+
 // Generates a plan of the default scenario, `swarm`, in which all settings, faults and operations
 // are chosen at random from the seed.
 RunPlan draw_swarm(std::uint64_t seed, sim::Profile profile);

@@ -8,6 +8,12 @@
 #include "scenarios/catalog/durations.h"
 
 namespace holdfast::scenarios {
+namespace {
+
+// Faults strike only the first six machines, because the other two run the clients.
+constexpr std::int64_t kRestoredMachines = 6;
+
+}  // namespace
 
 RunPlan draw_restores(std::uint64_t seed, sim::Profile profile) {
   const sim::KeyedRandom key = sim::KeyedRandom(seed).at("restores");
@@ -43,14 +49,22 @@ RunPlan draw_restores(std::uint64_t seed, sim::Profile profile) {
   world.schedule.pauses_every = every("pauses", 15);
   world.schedule.fault_length_min = ms(100);
   world.schedule.fault_length_max = ms(2000);
-  // Faults are drawn only for the first six machines, because the other two run the clients.
-  world.nodes = 6;
+  world.nodes = kRestoredMachines;
   world.quorum = 4;
   plan.faults = sim::draw_faults(world);
   world.nodes = 8;
   world.quorum = 5;
   world.profile = profile;
   return plan;
+}
+
+// The machines of these runs keep their stores in memory, and never lose them.
+Leeway leeway_of_restores(Duration gap_max) {
+  return {.nodes = kRestoredMachines, .gap_max = gap_max, .admits = [](const sim::Fault& fault) {
+            const sim::FaultClass fault_class = info(fault.kind).fault_class;
+            return fault_class != sim::FaultClass::kWipes &&
+                   fault_class != sim::FaultClass::kBeyond;
+          }};
 }
 
 // The lowest seeds are left out, because tests and pages quote their runs.

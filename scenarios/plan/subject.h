@@ -18,6 +18,7 @@
 
 #include "scenarios/plan/run_plan.h"
 #include "scenarios/plan/timeline.h"
+#include "scenarios/plan/transform.h"
 
 namespace holdfast {
 class StackPool;
@@ -109,6 +110,10 @@ class Subject {
   // the simulated world.  `drawn` is the original plan, and `plan` is a copy of it with the changed
   // settings.
   virtual void redraw(const RunPlan& drawn, RunPlan& plan) const = 0;
+
+  // Says how transform() may change `plan`, which this subject has drawn.  The result must not
+  // outlive this object.
+  virtual Leeway leeway(const RunPlan& plan) const = 0;
 
   // Returns why this subject cannot execute the plan and what to do, or an empty string.  The
   // checks that all subjects share are in scenarios::validate(), which calls this function.

@@ -97,6 +97,7 @@ class Drawing {
         random_(KeyedRandom(options.seed).at("faults")) {}
 
   std::vector<Fault> all();
+  Fault draw_fault(FaultKind kind, Duration at, KeyedRandom key) const;
 
  private:
   void draw_class(FaultClass fault_class, Duration every);
@@ -104,7 +105,6 @@ class Drawing {
   void draw_copies();
   void add_crash(Fault fault, KeyedRandom key);
   void add_wipe(const Fault& fault, KeyedRandom key);
-  Fault draw_fault(FaultKind kind, Duration at, KeyedRandom key) const;
   Duration draw_length(KeyedRandom key) const;
   Target draw_target(KeyedRandom key) const;
   Group draw_group(const FaultInfo& kind, KeyedRandom key) const;
@@ -348,6 +348,10 @@ std::vector<Fault> draw_faults(const WorldOptions& options) {
   const std::string problem = validate(options);
   HOLDFAST_REQUIRE(problem.empty(), problem);
   return Drawing(options).all();
+}
+
+Fault draw_fault(const WorldOptions& options, FaultKind kind, Duration at, KeyedRandom key) {
+  return Drawing(options).draw_fault(kind, at, key);
 }
 
 }  // namespace holdfast::sim

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "sim/plan/faults.h"
+#include "sim/plan/keyed_random.h"
 #include "sim/plan/options.h"
 
 namespace holdfast::sim {
@@ -17,5 +18,8 @@ namespace holdfast::sim {
 //
 // Requires: validate(options) reports no error.
 std::vector<Fault> draw_faults(const WorldOptions& options);
+
+// Returns one fault of this kind, with the length, target and other fields that `key` gives.
+Fault draw_fault(const WorldOptions& options, FaultKind kind, Duration at, KeyedRandom key);
 
 }  // namespace holdfast::sim

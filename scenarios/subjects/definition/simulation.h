@@ -4,6 +4,7 @@
 // and the properties that must hold.  See docs/test/state-machines.md.
 
 #include <concepts>
+#include <exception>
 #include <functional>
 #include <memory>
 #include <string>
@@ -27,11 +28,17 @@ class Simulation {
   // Each time a member of the simulated cluster starts, the test constructs a Machine(host,
   // arguments...).  The names of simulations, calls, keys and checks may contain only letters,
   // digits and `_`.
+  //
+  // If Machine has a public `void check_state() const`, the test calls it each time a member has
+  // handled an event, and fails if it throws.
   template <typename... Arguments>
   explicit Simulation(std::string name, Arguments... arguments)
       : definition_{.name = std::move(name), .make = [arguments...](Host& host) {
                       return std::make_unique<Machine>(host, arguments...);
-                    }} {}
+                    }} {
+    if constexpr (requires(const Machine& machine) { machine.check_state(); })
+      definition_.invariants.push_back({"check_state", check_states, Site::here()});
+  }
 
   // Sets the keys that reads and writes use.  The default keys are "a" and "b".
   Simulation& keys(std::vector<std::string> keys) {
@@ -136,6 +143,18 @@ class Simulation {
   operator const Definition&() const { return definition_; }
 
  private:
+  static std::string check_states(const std::vector<Instance>& instances) {
+    for (const Instance& each : instances) {
+      try {
+        static_cast<const Machine*>(each.machine)->check_state();
+      } catch (const std::exception& error) {
+        return "check_state() of member " + std::to_string(each.member.value) +
+               " throws: " + error.what();
+      }
+    }
+    return "";
+  }
+
   static Invariant erased(std::string name, Condition find, Site site) {
     const auto of_instances = [find = std::move(find)](const std::vector<Instance>& instances) {
       std::vector<const Machine*> machines;

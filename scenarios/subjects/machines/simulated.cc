@@ -1,6 +1,7 @@
 #include "scenarios/subjects/machines/simulated.h"
 
 #include <algorithm>
+#include <optional>
 #include <set>
 #include <utility>
 
@@ -100,6 +101,32 @@ std::string_view words_for(Faults faults) {
       return "older versions of the service";
   }
   HOLDFAST_UNREACHABLE("category of faults");
+}
+
+// Returns nullopt for the faults that a user's test never has.
+std::optional<Faults> category_of(sim::FaultKind kind) {
+  using enum sim::FaultClass;
+  switch (info(kind).fault_class) {
+    case kCuts:
+    case kFreezes:
+    case kClogs:
+    case kBursts:
+      return Faults::kNetwork;
+    case kCrashes:
+      return Faults::kCrashes;
+    case kPauses:
+      return Faults::kPauses;
+    case kClocks:
+      return Faults::kClocks;
+    case kDisks:
+      return Faults::kDiskErrors;
+    case kWipes:
+      return Faults::kWipes;
+    case kPhases:
+    case kBeyond:
+      return std::nullopt;
+  }
+  HOLDFAST_UNREACHABLE("class of faults");
 }
 
 NodeId any_member(const sim::WorldOptions& world, std::uint64_t draw) {
@@ -213,6 +240,15 @@ RunPlan Simulated::draw(const scenarios::Scenario&,
 
 void Simulated::redraw(const RunPlan&, RunPlan& plan) const {
   draw_items(plan);
+}
+
+scenarios::Leeway Simulated::leeway(const RunPlan& plan) const {
+  scenarios::Leeway leeway = LogSubject::leeway(plan);
+  leeway.admits = [this, repairs = plan.cluster.repairs != 0](const sim::Fault& fault) {
+    const std::optional<Faults> category = category_of(fault.kind);
+    return category ? survives(*category) : repairs && is_damage(fault.kind);
+  };
+  return leeway;
 }
 
 void Simulated::draw_items(RunPlan& plan) const {

@@ -49,6 +49,7 @@ class Simulated : public scenarios::LogSubject {
                           std::uint64_t seed,
                           sim::Profile profile) const override;
   void redraw(const scenarios::RunPlan& drawn, scenarios::RunPlan& plan) const override;
+  scenarios::Leeway leeway(const scenarios::RunPlan& plan) const override;
   std::string validate(const scenarios::RunPlan& plan) const override;
   scenarios::RunResult run(const scenarios::RunPlan& plan,
                            StackPool& stacks,

@@ -13,6 +13,8 @@ namespace {
 // The random durations of a run (sim/plan) are tuned for a protocol with this timeout.  scaled()
 // stretches them in proportion to the actual protocol's timeout.
 constexpr Duration kUnscaledTimeout = Duration::milliseconds(100);
+// A gap inside a fault lasts at most this number of timeouts.
+constexpr std::int64_t kGapTimeouts = 150;
 
 std::int64_t scaled(const Protocol& protocol, std::int64_t ns) {
   return static_cast<std::int64_t>(static_cast<__int128>(ns) * timeout_of(protocol).ns() /
@@ -22,6 +24,18 @@ std::int64_t scaled(const Protocol& protocol, std::int64_t ns) {
 bool is_left_out(const Protocol& protocol, sim::FaultKind kind) {
   if (kind == sim::FaultKind::kDuplicate && protocol.links == LinkKind::kOrdered) return true;
   return std::ranges::count(protocol.without, kind) > 0;
+}
+
+// Fits a drawn fault to the protocol's roles and timeout.  Returns false if it must be left out.
+bool adapt_fault(const Protocol& protocol, sim::Fault& fault) {
+  if (is_left_out(protocol, fault.kind)) return false;
+  if (auto* role = std::get_if<sim::Role>(&fault.target)) {
+    if (protocol.roles.empty()) return false;
+    *role = static_cast<sim::Role>(static_cast<std::size_t>(*role) % protocol.roles.size());
+  }
+  if (const sim::FaultInfo& kind = info(fault.kind); kind.arg == sim::ArgMeaning::kTime)
+    fault.arg = std::clamp(scaled(protocol, fault.arg), kind.arg_min, kind.arg_max);
+  return true;
 }
 
 std::vector<scenarios::Operation> draw_workload(const Protocol& protocol,
@@ -117,18 +131,20 @@ scenarios::RunPlan draw_plan(const Protocol& protocol, std::uint64_t seed) {
 }
 
 void draw_items(const Protocol& protocol, scenarios::RunPlan& plan) {
-  plan.faults = sim::draw_faults(plan.world);
-  std::erase_if(plan.faults, [&](const sim::Fault& fault) {
-    return is_left_out(protocol, fault.kind) ||
-           (protocol.roles.empty() && std::holds_alternative<sim::Role>(fault.target));
-  });
-  for (sim::Fault& fault : plan.faults) {
-    if (auto* role = std::get_if<sim::Role>(&fault.target))
-      *role = static_cast<sim::Role>(static_cast<std::size_t>(*role) % protocol.roles.size());
-    if (const sim::FaultInfo& kind = info(fault.kind); kind.arg == sim::ArgMeaning::kTime)
-      fault.arg = std::clamp(scaled(protocol, fault.arg), kind.arg_min, kind.arg_max);
-  }
+  plan.faults.clear();
+  for (sim::Fault& fault : sim::draw_faults(plan.world))
+    if (adapt_fault(protocol, fault)) plan.faults.push_back(fault);
   plan.operations = draw_workload(protocol, plan.world);
+}
+
+scenarios::Leeway leeway_of(const Protocol& protocol) {
+  return {.nodes = protocol.nodes,
+          .gap_max = timeout_of(protocol) * kGapTimeouts,
+          .admits = [&protocol](sim::Fault& fault) {
+            if (info(fault.kind).fault_class == sim::FaultClass::kBeyond) return false;
+            if (fault.kind == sim::FaultKind::kWipe && protocol.wipes == 0) return false;
+            return adapt_fault(protocol, fault);
+          }};
 }
 
 sim::WorldOptions world_of(const Protocol& protocol, const scenarios::RunPlan& plan) {

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "scenarios/plan/run_plan.h"
+#include "scenarios/plan/transform.h"
 #include "scenarios/subjects/protocols/protocol.h"
 
 namespace holdfast::testing::user {
@@ -32,6 +33,9 @@ scenarios::RunPlan draw_plan(const Protocol& protocol, std::uint64_t seed);
 // Adds random faults, requests and calls to `plan`.  The plan's settings for the simulated world
 // must already be chosen.
 void draw_items(const Protocol& protocol, scenarios::RunPlan& plan);
+
+// Says how the protocol's plans may be transformed.  `protocol` must outlive the result.
+scenarios::Leeway leeway_of(const Protocol& protocol);
 
 // Returns the plan's settings, with those that Protocol::links fixes.
 sim::WorldOptions world_of(const Protocol& protocol, const scenarios::RunPlan& plan);

@@ -16,6 +16,14 @@ constexpr const char* kNotModelled =
     "the model checker has neither files nor disk jobs; keep durable state with save(), or play "
     "seeds only";
 
+void check_state_of(const ProtocolProcess& process) {
+  try {
+    process.check_state();
+  } catch (const std::exception& error) {
+    throw std::logic_error(fmt::format("check_state(): {}", error.what()));
+  }
+}
+
 }  // namespace
 
 std::string turn_on(Variant& variant, const std::string& name) {
@@ -48,6 +56,7 @@ ProcessAdapter::~ProcessAdapter() {
 void ProcessAdapter::guard(const std::function<void()>& code) {
   try {
     code();
+    if (process_ && !is_stopped_) check_state_of(*process_);
   } catch (const ProcessFailure& failure) {
     outer_.tracer.record(kProcessFailed, {}, failure.what());
   } catch (const std::exception& error) {

@@ -108,6 +108,10 @@ class ProtocolProcess : public Process {
 
   virtual void on_timer(const std::string& /*name*/) {}
 
+  // Called after each step, in the simulator and in the model checker.  Compute derived state, such
+  // as a sum or an index, again from its source, and throw a std::exception if the two differ.
+  virtual void check_state() const {}
+
   // Says what the process waits for.  This is printed if the run makes no progress.
   virtual std::string progress_note() { return ""; }
 

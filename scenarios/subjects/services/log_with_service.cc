@@ -140,6 +140,10 @@ class LogWithService final : public scenarios::LogSubject {
     has_service(plan) ? service_.redraw(drawn, plan) : LogSubject::redraw(drawn, plan);
   }
 
+  scenarios::Leeway leeway(const RunPlan& plan) const override {
+    return has_service(plan) ? service_.leeway(plan) : LogSubject::leeway(plan);
+  }
+
   std::string validate(const RunPlan& plan) const override {
     if (!has_service(plan)) return LogSubject::validate(plan);
     RunPlan valid = plan;

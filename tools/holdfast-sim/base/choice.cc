@@ -1,18 +1,21 @@
 #include "tools/holdfast-sim/base/choice.h"
 
 #include <algorithm>
+#include <array>
 #include <functional>
 
 #include "sim/plan/knobs.h"
 #include "sim/plan/text.h"
 
 #include "scenarios/catalog/overrides.h"
+#include "scenarios/plan/transform.h"
 #include "tools/holdfast-sim/base/text.h"
 
 namespace holdfast::tools {
 namespace {
 
 using scenarios::RunPlan;
+using scenarios::Transforms;
 using Error = tl::unexpected<std::string>;
 
 bool is_set(const Choice& choice, std::string_view name) {
@@ -70,17 +73,7 @@ RunPlan draw(const Choice& choice, std::uint64_t seed) {
       seed, choice.profile, {apply_if_valid, std::bind_front(suits, std::cref(choice))});
 }
 
-}  // namespace
-
-Choice default_choice(scenarios::Subjects subjects) {
-  const scenarios::Subject* const first = subjects.front();
-  return {.scenario = &first->scenarios().front(),
-          .subject = first,
-          .subjects = subjects,
-          .is_first_of_several = subjects.size() > 1 && first->has_user_code()};
-}
-
-tl::expected<RunPlan, std::string> plan_of(const Choice& choice, std::uint64_t seed) {
+tl::expected<RunPlan, std::string> untransformed_plan(const Choice& choice, std::uint64_t seed) {
   RunPlan plan = draw(choice, seed);
   plan.subject = choice.subject;
   plan.switches.assign(choice.switches.begin(), choice.switches.end());
@@ -99,6 +92,46 @@ tl::expected<RunPlan, std::string> plan_of(const Choice& choice, std::uint64_t s
     return Error("seed " + std::to_string(seed) + " of " + plan.scenario +
                  " cannot be combined with these settings: " + problem);
   }
+  return plan;
+}
+
+// Removes the setting `transform` from `choice`, and returns its value.  It says how a seed becomes
+// a plan, so no plan stores it.
+tl::expected<Transforms, std::string> take_transforms(Choice& choice) {
+  constexpr std::array<std::string_view, 3> kValues{"none", "some", "all"};
+  auto which = scenarios::is_exact(*choice.scenario) ? Transforms::kNone : Transforms::kSome;
+  for (const auto& [name, value] : choice.settings) {
+    if (name != "transform") continue;
+    const auto* const found = std::ranges::find(kValues, value);
+    if (found == kValues.end())
+      return Error("--set transform=" + value + ": use one of none some all");
+    which = static_cast<Transforms>(found - kValues.begin());
+  }
+  std::erase_if(choice.settings, [](const auto& setting) { return setting.first == "transform"; });
+  return which;
+}
+
+}  // namespace
+
+Choice default_choice(scenarios::Subjects subjects) {
+  const scenarios::Subject* const first = subjects.front();
+  return {.scenario = &first->scenarios().front(),
+          .subject = first,
+          .subjects = subjects,
+          .is_first_of_several = subjects.size() > 1 && first->has_user_code()};
+}
+
+tl::expected<RunPlan, std::string> plan_of(const Choice& choice, std::uint64_t seed) {
+  Choice rest = choice;
+  const auto which = take_transforms(rest);
+  if (!which) return Error(which.error());
+  auto plan = untransformed_plan(rest, seed);
+  if (!plan) return plan;
+  std::set<std::string> fixed;
+  for (const auto& setting : rest.settings)
+    fixed.insert(setting.first);
+  if (choice.sim_time) fixed.insert("length");
+  scenarios::transform(*plan, choice.subject->leeway(*plan), *which, fixed);
   return plan;
 }
 

@@ -48,8 +48,9 @@ struct Choice {
 Choice default_choice(scenarios::Subjects subjects);
 
 // Generates the plan for `seed`.  If a setting of the simulated world (sim::WorldOptions) is
-// overridden, the faults and operations that depend on it are generated again.  An error message
-// names the invalid setting and says how to fix it.
+// overridden, the faults and operations that depend on it are generated again.  The plan is then
+// transformed (scenarios/plan/transform.h), unless the setting `transform` is `none`.  An error
+// message names the invalid setting and says how to fix it.
 tl::expected<scenarios::RunPlan, std::string> plan_of(const Choice& choice, std::uint64_t seed);
 
 // Returns the arguments that make the command `replay` use the same choice, such as "--scenario",

@@ -165,6 +165,10 @@ void ProtocolSubject::redraw(const RunPlan&, RunPlan& plan) const {
   user::draw_items(protocol_, plan);
 }
 
+scenarios::Leeway ProtocolSubject::leeway(const RunPlan&) const {
+  return user::leeway_of(protocol_);
+}
+
 std::string ProtocolSubject::validate(const RunPlan& plan) const {
   if (plan.world.nodes != protocol_.nodes) {
     return fmt::format(

@@ -42,6 +42,7 @@ class ProtocolSubject : public scenarios::Subject {
                           std::uint64_t seed,
                           sim::Profile profile) const override;
   void redraw(const scenarios::RunPlan& drawn, scenarios::RunPlan& plan) const override;
+  scenarios::Leeway leeway(const scenarios::RunPlan& plan) const override;
   std::string validate(const scenarios::RunPlan& plan) const override;
   scenarios::RunResult run(const scenarios::RunPlan& plan,
                            StackPool& stacks,
