@@ -86,12 +86,14 @@ bool AppendQueue::has_unanswered() const {
 }
 
 bool AppendQueue::should_ask_first() const {
+  HOLDFAST_REQUIRE(is_connected());
   return !route_.forwards() && std::ranges::any_of(pending_, [this](const auto& pending) {
     return is_worth_asking_first(pending.second.entry->size(), *frame_bytes_max_);
   });
 }
 
 std::string AppendQueue::ask_status(Instant now) {
+  HOLDFAST_REQUIRE(!awaits_status_);
   awaits_status_ = true;
   has_asked_first_ = should_ask_first();
   if (!silent_since_) silent_since_ = now;
@@ -102,6 +104,7 @@ std::string AppendQueue::ask_status(Instant now) {
 // member would turn it away, the queue leaves that member without sending the entry.  Otherwise the
 // appends are sent even after an error, and refused() handles their errors.
 void AppendQueue::take_status(const Response& response, Instant now) {
+  HOLDFAST_REQUIRE(awaits_status_);
   awaits_status_ = false;
   const auto* const failed = std::get_if<Failed>(&response.body);
   if (has_asked_first_ && failed != nullptr && failed->kind != ErrorKind::kOverloaded &&
@@ -159,6 +162,7 @@ std::optional<Position> AppendQueue::after_of(const Pending& pending) const {
 // Packs the appends that are queued behind `first` into its request, as long as they are sure to
 // fit into a frame.
 decltype(Request::body) AppendQueue::pack(std::map<std::uint64_t, Pending>::iterator first) {
+  HOLDFAST_REQUIRE(is_connected() && !first->second.sent, first->first);
   if (first->second.answer)
     return SubmitRequest{first->second.entry, first->second.key, first->second.after};
   const std::size_t room =
@@ -315,6 +319,7 @@ void AppendQueue::fail(std::uint64_t id, Failed failed) {
 }
 
 void AppendQueue::finish(std::uint64_t id, const ClientResult<Position>& result) {
+  HOLDFAST_REQUIRE(pending_.contains(id), id);
   const Done done = std::move(pending_.extract(id).mapped().done);
   done(result);
 }
@@ -347,6 +352,17 @@ void AppendQueue::abandon_if_unresponsive(Instant now) {
   disconnect(
       {.kind = ErrorKind::kBroken, .text = route_.target().address.text() + ": no answer in time"},
       now);
+}
+
+void AppendQueue::check_state() const {
+  HOLDFAST_CHECK(next_to_send_ <= last_id_ + 1, next_to_send_, last_id_);
+  for (const auto& [id, pending] : pending_) {
+    HOLDFAST_CHECK(pending.sent || id >= next_to_send_, id, next_to_send_);
+    HOLDFAST_CHECK(pending.deadline >= pending_.begin()->second.deadline, id);
+  }
+  const bool awaits_reply = awaits_status_ || has_unanswered();
+  HOLDFAST_CHECK(!awaits_reply || silent_since_.has_value());
+  HOLDFAST_CHECK(is_connected() || (!silent_since_ && counts_.empty()), counts_.size());
 }
 
 }  // namespace holdfast::protocol_client

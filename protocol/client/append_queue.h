@@ -97,6 +97,8 @@ class AppendQueue {
   // it has asked.
   bool search_if_due(Dialer& dialer);
 
+  void check_state() const;
+
  private:
   struct Pending {
     Payload entry;

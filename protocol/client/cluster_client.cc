@@ -242,6 +242,7 @@ template <typename Answer, typename Body>
 ClientResult<Answer> ClusterClient::write_once(Body body, Duration patience) {
   is_reader_ = false;
   const IdempotencyKey key = body.key;
+  HOLDFAST_REQUIRE(key != IdempotencyKey{});
   const bool is_repeat = body.after.has_value();
   const std::size_t bytes = bytes_of(body);
   Request request{.body = std::move(body)};
@@ -525,6 +526,7 @@ ClientResult<Entries> ClusterClient::read_while_moving(const Address& at,
   }
   if (auto ahead = std::exchange(ahead_, std::nullopt);
       ahead && ahead->at == at && ahead->range == range) {
+    HOLDFAST_CHECK(ahead->channel != nullptr && ahead->id <= last_id_, ahead->id, last_id_);
     auto response = receive_response(*ahead->channel, ahead->id, deadline, extension);
     if (response) channels_[at.text()] = std::move(ahead->channel);
     // `response` answers a read that read_ahead() sent earlier.  If that connection has failed

@@ -71,6 +71,7 @@ std::size_t place_of(const ClientOptions& options, NodeId member) {
 }
 
 std::size_t next_target(const ClientOptions& options, std::size_t target, const Failed& why) {
+  HOLDFAST_REQUIRE(!options.members.empty());
   // The client stays with an overloaded member, because the other members would only redirect it
   // back.
   if (why.kind == ErrorKind::kOverloaded) return target;
@@ -108,6 +109,7 @@ Route::Route(ClientOptions options)
 }
 
 const ClientOptions::Member& Route::target() const {
+  HOLDFAST_CHECK(target_ < options_.members.size(), target_, options_.members.size());
   const ClientOptions::Member& listed = options_.members[target_];
   const auto* const fallback =
       silent_.contains(listed.id) ? fallback_of(options_, listed.id) : nullptr;

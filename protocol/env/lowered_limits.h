@@ -33,6 +33,8 @@ namespace holdfast {
   X(kSentAppends, "sent_appends", 4, 32, "appends that a client sends ahead")                  \
   X(kLargeEntry, "large_entry_bytes", 16, 512, "a client asks before it sends such an entry")  \
   X(kAddressChecks, "address_checks", 1, 2, "changes of members whose addresses are checked")  \
+  X(kWatches, "watches", 32, 64, "watches that wait at one machine")                           \
+  X(kRoundQuestions, "round_questions", 1, 4, "questions of watches in one round")             \
   X(kSearchStep, "search_step", 1, 4, "positions that a search by time reads at once")         \
   X(kLargeTruncation, "large_truncation_bytes", 64, 4096, "retention looks again sooner")      \
   X(kRestoredRecords, "restored_records", 1, 16, "records in one batch of a restore")          \

@@ -1,7 +1,7 @@
 # The ports for connections, timers and log lines, and the connections between members.
 holdfast_layer(link
   HEADERS address.h connection.h dial.h lingering_connections.h hello.h heritage.h journal.h non_voter_port.h little_endian.h loop.h lossy_lines.h mesh.h
-          pacer.h peer.h welcome_probe.h refusal_log.h
+          live_callbacks.h pacer.h peer.h welcome_probe.h refusal_log.h
   SOURCES address.cc hello.cc journal.cc non_voter_port.cc lossy_lines.cc mesh.cc pacer.cc refusal_log.cc
   DEPS env text
   LIBS tl::expected)

@@ -5,6 +5,9 @@
 #include <optional>
 #include <utility>
 
+#include "protocol/env/amount.h"
+#include "protocol/env/check.h"
+
 #include "protocol/link/welcome_probe.h"
 
 namespace holdfast::protocol_link {
@@ -106,7 +109,7 @@ class Mesh::Link {
   std::string host() const { return up_ ? connection_->remote_host() : ""; }
 
   LinkState state() const {
-    if (!up_) return {.queued_bytes = waiting_bytes_};
+    if (!up_) return {.queued_bytes = waiting_bytes_.used()};
     const LinkView link = view();
     return {.up = true,
             .version = version_,
@@ -121,11 +124,25 @@ class Mesh::Link {
   bool send(Frame frame, FrameLabel label) {
     if (up_) return pass_on(std::move(frame), label);
     // The frame is queued, because the connection may be established soon.
-    const std::size_t max = mesh_.options_.limits.queue_bytes_max;
-    if (!waiting_.empty() && waiting_bytes_ + frame->size() > max) return false;
-    waiting_bytes_ += frame->size();
+    if (!waiting_.empty() && !waiting_bytes_.has_room_for(frame->size())) return false;
+    waiting_bytes_.add(frame->size());
     waiting_.emplace_back(std::move(frame), label);
     return true;
+  }
+
+  void check_state() const {
+    std::size_t bytes = 0;
+    for (const auto& [frame, label] : waiting_)
+      bytes += frame->size();
+    HOLDFAST_CHECK(bytes == waiting_bytes_.used(), to_.id, bytes, waiting_bytes_.used());
+    HOLDFAST_CHECK(up_ == pacer_.has_value(), to_.id);
+    HOLDFAST_CHECK(again_.is_set() == (connection_ == nullptr), to_.id);
+    HOLDFAST_CHECK(late_.is_set() == (connection_ != nullptr && !up_), to_.id);
+    HOLDFAST_CHECK(minute_.is_set() == (lines_ > 0), to_.id, lines_);
+    if (!up_) return;
+    HOLDFAST_CHECK(waiting_.empty() && complained_.empty() && pacer_->is_measuring(), to_.id);
+    HOLDFAST_CHECK(pause_ == mesh_.options_.reconnect_min, to_.id, pause_);
+    pacer_->check_state();
   }
 
  private:
@@ -138,6 +155,7 @@ class Mesh::Link {
   }
 
   bool pass_on(Frame frame, FrameLabel label) {
+    HOLDFAST_REQUIRE(pacer_.has_value(), to_.id);
     if (frame->size() <= frame_bytes_max_) return pacer_->send(std::move(frame), label.is_urgent);
     std::uint64_t held_back = 0;
     if (mesh_.quiet_.allows("frame to " + text_of(to_.id), mesh_.loop_.now(), held_back)) {
@@ -200,6 +218,7 @@ class Mesh::Link {
   }
 
   void fail(const std::string& why) {
+    HOLDFAST_REQUIRE(connection_ != nullptr, to_.id);
     connection_->close();
     lost(why);
   }
@@ -241,7 +260,7 @@ class Mesh::Link {
 
   void forget_waiting() {
     waiting_.clear();
-    waiting_bytes_ = 0;
+    waiting_bytes_.clear();
   }
 
   Mesh& mesh_;
@@ -265,7 +284,7 @@ class Mesh::Link {
   std::size_t frame_bytes_max_ = 0;
   std::string complained_;
   std::deque<std::pair<Frame, FrameLabel>> waiting_;
-  std::size_t waiting_bytes_ = 0;
+  Amount waiting_bytes_{mesh_.options_.limits.queue_bytes_max};
   Timer again_;
   Timer late_;
 
@@ -312,6 +331,7 @@ class Mesh::Caller {
   // Accepts the hello of the member `id`, and sends the reply.  Requires: this member supports the
   // protocol version `version`.
   void admit(NodeId id, std::uint16_t version) {
+    HOLDFAST_REQUIRE(stranger() && claimed_ == NodeId{}, id);
     claimed_ = id;
     version_ = version;
     Welcome answer = welcome(Verdict::kWelcome, version);
@@ -325,6 +345,7 @@ class Mesh::Caller {
   // Welcomes a machine without a vote.  Its later frames go to the NonVoterPort, under the id
   // `line`.
   void welcome_non_voter(ConnectionId line, std::uint16_t version) {
+    HOLDFAST_REQUIRE(stranger(), number_);
     line_ = line;
     version_ = version;
     deadline_.cancel();
@@ -332,6 +353,7 @@ class Mesh::Caller {
   }
 
   void let_in(NodeId id) {
+    HOLDFAST_REQUIRE(stranger() && id == claimed_, id);
     member_ = id;
     deadline_.cancel();
     const NetworkOptions& options = mesh_.options_;
@@ -380,6 +402,13 @@ class Mesh::Caller {
   bool stranger() const { return member_ == NodeId{} && line_ == ConnectionId{}; }
 
   const ConnectionPtr& connection() const { return connection_; }
+
+  void check_state() const {
+    HOLDFAST_CHECK(mesh_.strangers_.contains(number_) == stranger(), number_);
+    HOLDFAST_CHECK(deadline_.is_set() == stranger(), number_);
+    HOLDFAST_CHECK(pacer_.has_value() == (member_ != NodeId{}), number_);
+    if (pacer_) pacer_->check_state();
+  }
 
  private:
   Welcome welcome(Verdict verdict, std::uint16_t version) const {
@@ -717,6 +746,22 @@ void Mesh::note_refusal(const Caller& caller, const std::string& sort, std::stri
 void Mesh::drop(Caller& caller) {
   strangers_.erase(caller.number());
   callers_.erase(caller.number());
+}
+
+void Mesh::check_state() const {
+  for (const auto& [member, link] : links_)
+    link->check_state();
+  std::size_t members = 0;
+  for (const auto& [number, caller] : callers_) {
+    caller->check_state();
+    if (caller->member() != NodeId{}) ++members;
+  }
+  HOLDFAST_CHECK(callers_.size() == members + strangers_.size() + lines_.callers(),
+                 callers_.size(),
+                 members,
+                 strangers_.size());
+  lines_.check_state();
+  refusals_.check_state();
 }
 
 }  // namespace holdfast::protocol_link

@@ -205,6 +205,8 @@ class Mesh : public Network {
   // Returns the state of the outgoing connection to every other member.
   std::map<NodeId, LinkState> links() const;
 
+  void check_state() const;
+
  private:
   class Link;
   class Caller;

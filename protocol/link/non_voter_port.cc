@@ -33,6 +33,7 @@ class NonVoterPort::Call {
   }
 
   void dial(const std::string& address) {
+    HOLDFAST_REQUIRE(connection_ == nullptr);
     const auto to = Address::parse(address);
     if (!to) {
       // The error is reported from the timer, because no callback may run inside
@@ -67,6 +68,13 @@ class NonVoterPort::Call {
   }
 
   LinkView view() const { return pacer_ ? pacer_->view() : LinkView{.is_down = true}; }
+
+  void check_state() const {
+    HOLDFAST_CHECK(late_.is_set() == !pacer_, line_.value);
+    if (!pacer_) return;
+    HOLDFAST_CHECK(waiting_.empty(), line_.value);
+    pacer_->check_state();
+  }
 
  private:
   void greet() {
@@ -170,6 +178,7 @@ void NonVoterPort::hang_up(ConnectionId line) {
 std::optional<ConnectionId> NonVoterPort::take(ConnectionPtr connection) {
   if (callers_.size() >= kCallersMax) return std::nullopt;
   const ConnectionId line{2 * ++answered_};
+  HOLDFAST_CHECK(!callers_.contains(line), line.value);
   Caller& caller = callers_[line];
   caller.connection = std::move(connection);
   caller.pacer.emplace(loop_, *caller.connection, options_.limits, options_.pace);
@@ -183,6 +192,13 @@ void NonVoterPort::lost(ConnectionId line, const std::string& why) {
 void NonVoterPort::close() {
   calls_.clear();
   callers_.clear();
+}
+
+void NonVoterPort::check_state() const {
+  for (const auto& [line, call] : calls_)
+    call->check_state();
+  for (const auto& [line, caller] : callers_)
+    caller.pacer->check_state();
 }
 
 }  // namespace holdfast::protocol_link

@@ -57,6 +57,10 @@ class NonVoterPort final : public NonVoterNetwork {
   // Drops all connections without calling Callbacks::ended.
   void close();
 
+  std::size_t callers() const { return callers_.size(); }
+
+  void check_state() const;
+
  private:
   class Call;
 

@@ -5,6 +5,8 @@
 #include <memory>
 #include <utility>
 
+#include "protocol/env/check.h"
+
 #include "protocol/link/little_endian.h"
 
 namespace holdfast::protocol_link {
@@ -48,6 +50,7 @@ Pacer::Pacer(Loop& loop, Connection& connection, const Connection::Limits& limit
 }
 
 void Pacer::keep_measuring(Duration handshake) {
+  HOLDFAST_REQUIRE(!is_measuring());
   round_trip_ = std::min(handshake, kLongestSample);
   probe_due_.set(loop_.now() + pace_.probe_interval);
 }
@@ -117,6 +120,7 @@ void Pacer::pump() {
 
 // Sends the first waiting frame if it is small, and else its next piece.
 void Pacer::send_next() {
+  HOLDFAST_REQUIRE(!queue_.empty());
   const Frame frame = queue_.front();
   const std::size_t most = piece_bytes();
   if (offset_ == 0 && frame->size() <= most + kHeaderBytes && !frame->starts_with(kPrefix)) {
@@ -143,6 +147,7 @@ void Pacer::ask(std::uint8_t flags, std::string_view piece) {
 }
 
 void Pacer::say(std::uint8_t flags, std::string_view piece) {
+  HOLDFAST_CHECK(sent_ <= accepted_, sent_, accepted_);
   std::string bytes;
   bytes.reserve(kHeaderBytes + piece.size());
   bytes.append(kPrefix);
@@ -154,8 +159,10 @@ void Pacer::say(std::uint8_t flags, std::string_view piece) {
 }
 
 void Pacer::on_receipt() {
+  HOLDFAST_REQUIRE(!asks_.empty());
   const Mark asked = asks_.front();
   asks_.pop_front();
+  HOLDFAST_CHECK(delivered_ <= asked.upto && asked.upto <= sent_, delivered_, asked.upto, sent_);
   delivered_ = asked.upto;
   delivered_at_ = loop_.now();
   while (!frames_.empty() && frames_.front().upto <= delivered_)
@@ -244,6 +251,21 @@ std::string Pacer::describe(std::string_view frame) {
   if (flags == kAsk) return "a request for a receipt; " + waiting;
   return std::string((flags & kLastPiece) != 0 ? "the last" : "a") + " piece of a frame, " +
          std::to_string(frame.size()) + " bytes; " + waiting;
+}
+
+void Pacer::check_state() const {
+  std::uint64_t queued = 0;
+  for (const Frame& frame : queue_)
+    queued += frame->size();
+  HOLDFAST_CHECK(sent_ + queued == accepted_ + offset_, sent_, queued, accepted_, offset_);
+  HOLDFAST_CHECK(offset_ == 0 || (!queue_.empty() && offset_ < queue_.front()->size()), offset_);
+  HOLDFAST_CHECK(delivered_ <= asked_ && asked_ <= sent_, delivered_, asked_, sent_);
+  HOLDFAST_CHECK(accepted_ == (frames_.empty() ? delivered_ : frames_.back().upto), accepted_);
+  HOLDFAST_CHECK(frames_.empty() || frames_.front().upto >= delivered_, delivered_);
+  HOLDFAST_CHECK(asked_ == (asks_.empty() ? delivered_ : asks_.back().upto), asked_);
+  HOLDFAST_CHECK(asked_ == sent_ || receipt_due_.is_set(), asked_, sent_);
+  HOLDFAST_CHECK(queue_.empty() || in_flight() >= window_, in_flight(), window_);
+  HOLDFAST_CHECK(has_announced_more_ == !queue_.empty(), queue_.size());
 }
 
 }  // namespace holdfast::protocol_link

@@ -71,6 +71,10 @@ class Pacer {
   // Describes a frame that a pacer has made, for traces.  Returns "" for any other frame.
   static std::string describe(std::string_view frame);
 
+  bool is_measuring() const { return probe_due_.is_set(); }
+
+  void check_state() const;
+
  private:
   // A place in the stream of non-urgent bytes (`upto`), and the time at which the frame that ends
   // there was queued, or the receipt for it was requested.

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "protocol/env/check.h"
+
 namespace holdfast::protocol_link {
 namespace {
 
@@ -45,7 +47,10 @@ void RefusalLog::count_refusal(const std::string& host,
 
 void RefusalLog::note_accept_failure(const std::string& why) {
   std::uint64_t held_back = 0;
-  if (!quiet_.allows(std::string(kDeaf), loop_.now(), held_back)) return;
+  if (!quiet_.allows(std::string(kDeaf), loop_.now(), held_back)) {
+    if (!again_.is_set()) again_.set(loop_.now() + minute_);
+    return;
+  }
   journal_.say(
       Level::kError,
       "cannot_accept",
@@ -67,6 +72,10 @@ void RefusalLog::log_unreported() {
                   {"held_back", std::to_string(owed.held_back)}});
   }
   if (quiet_.has_unreported()) again_.set(loop_.now() + minute_);
+}
+
+void RefusalLog::check_state() const {
+  HOLDFAST_CHECK(!quiet_.has_unreported() || again_.is_set(), port_);
 }
 
 }  // namespace holdfast::protocol_link

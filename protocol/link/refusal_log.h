@@ -39,6 +39,8 @@ class RefusalLog {
   // Returns the number of refusals so far, including those whose line was suppressed.
   std::uint64_t count() const { return count_; }
 
+  void check_state() const;
+
  private:
   void count_refusal(const std::string& host,
                      const std::string& remote,

@@ -135,6 +135,12 @@ namespace holdfast {
   X(kLostAsked, "acceptor: a promise is asked for at a position that damage has destroyed", true) \
   X(kLostFetched, "replica: every position that damage has destroyed is on the disk again", true) \
   X(kBootAsked, "marks: a frame of a boot that is not checked prompts a recall", true)            \
+  X(kForwardSplit, "server: a forwarded request is split into single appends", true)              \
+  X(kForwardRefused, "server: a forwarded write is refused, and waits for another try", true)     \
+  X(kForwardOvertaken, "server: a refused write fails, because a later one got through", true)    \
+  X(kForwardExpired, "server: a write times out while it is forwarded", true)                     \
+  X(kForwardUnreachable, "server: the coordinator cannot be called, so clients go there", true)   \
+  X(kRequestsFull, "server: a request is refused, because too many are in progress", true)        \
   X(kDirectoryMigrated, "start: a directory in an older format is migrated", true)                \
   X(kListMigrated, "members: a coordinator has migrated the list of an older log", true)
 

@@ -80,6 +80,11 @@ class AddressGuard::Check {
   // Says which address the check waits for.  The text is empty until an address has failed.
   const std::string& waits_for() const { return waits_for_; }
 
+  void check_state() const {
+    HOLDFAST_CHECK(late_.is_set(), number_);
+    non_voter_port_.check_state();
+  }
+
  private:
   // Any of the following functions may destroy this object, so its caller must return right after
   // the call.
@@ -463,6 +468,11 @@ Dispatcher::Reply AddressGuard::with_check_status(Dispatcher::Reply reply) const
           list->waits_for = news;
         reply(std::move(response));
       };
+}
+
+void AddressGuard::check_state() const {
+  for (const auto& [number, check] : checks_)
+    check->check_state();
 }
 
 }  // namespace holdfast::protocol_server

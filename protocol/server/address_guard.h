@@ -41,6 +41,8 @@ class AddressGuard {
   // answered at the address in time, and with kChangeRefused if the wrong machine answered.
   void handle(Request request, Dispatcher::Reply reply);
 
+  void check_state() const;
+
  private:
   class Check;
 

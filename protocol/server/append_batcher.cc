@@ -37,4 +37,11 @@ void AppendBatcher::on_answered(std::size_t entries) {
   in_progress_ -= entries;
 }
 
+void AppendBatcher::check_state() const {
+  std::size_t entries = 0;
+  for (const PendingRequest& append : batch_)
+    entries += entries_in(append.request);
+  HOLDFAST_CHECK(entries == entries_, entries, entries_);
+}
+
 }  // namespace holdfast::protocol_server

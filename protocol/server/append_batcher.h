@@ -33,6 +33,14 @@ class AppendBatcher {
   // entries.
   void on_answered(std::size_t entries = 1);
 
+  std::size_t size() const { return batch_.size(); }
+
+  std::size_t in_progress() const { return in_progress_; }
+
+  bool is_timer_set() const { return timer_.is_set(); }
+
+  void check_state() const;
+
  private:
   Loop& loop_;
   BatchPolicy policy_;

@@ -4,6 +4,8 @@
 #include <memory>
 #include <utility>
 
+#include "protocol/env/check.h"
+
 #include "protocol/client/codec.h"
 
 namespace holdfast::protocol_server {
@@ -20,6 +22,7 @@ ClientConnection::ClientConnection(const Context& context, NodeId member, Events
 }
 
 void ClientConnection::call(const std::string& address) {
+  HOLDFAST_REQUIRE(!is_up());
   const auto to = Address::parse(address);
   problem_ = to ? "no answer in time" : "its client address is not known";
   late_.set(context_.loop.now() + (to ? context_.call_deadline : Duration()));
@@ -84,6 +87,10 @@ void ClientConnection::end(std::string why) {
   welcome_.reset();
   late_.cancel();
   return std::function(events_.ended)(why);
+}
+
+void ClientConnection::check_state() const {
+  HOLDFAST_CHECK(late_.is_set() == !is_up(), context_.hello.receiver);
 }
 
 std::string client_address_in(const ListOfMembers& list, NodeId member) {

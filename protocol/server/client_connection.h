@@ -63,6 +63,8 @@ class ClientConnection {
   // is too large or needs a newer protocol version than that member has.  Requires: is_up().
   tl::expected<bool, Failed> send(const Request& request);
 
+  void check_state() const;
+
  private:
   void call(const std::string& address);
   void on_frame(const Frame& frame);

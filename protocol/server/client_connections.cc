@@ -130,7 +130,17 @@ class ClientConnections::Caller {
   }
 
   void asked() {
+    HOLDFAST_REQUIRE(!awaits_hello_, number_);
     if (++waiting_ == port_.options_.requests_max) connection_->pause_reading();
+  }
+
+  std::size_t waiting() const { return waiting_; }
+
+  void check_state() const {
+    HOLDFAST_CHECK(port_.pending_.contains(number_) == awaits_hello_, number_);
+    HOLDFAST_CHECK(deadline_.is_set() == awaits_hello_, number_);
+    HOLDFAST_CHECK(!has_written_ || !port_.readers_.contains(number_), number_);
+    HOLDFAST_CHECK(!wants_progress() || port_.progress_due_.is_set(), number_);
   }
 
  private:
@@ -287,6 +297,7 @@ bool ClientConnections::has_place_for(Caller& caller, const Request& request) {
 }
 
 void ClientConnections::take(Caller& caller, const Frame& frame) {
+  HOLDFAST_REQUIRE(!pending_.contains(caller.number()), caller.number());
   auto request = decode_request(*frame);
   if (!request) return caller.send_away("request", request.error());
   if (!has_place_for(caller, *request)) {
@@ -374,6 +385,25 @@ void ClientConnections::drop(std::uint64_t number) {
   pending_.erase(number);
   readers_.erase(number);
   callers_.erase(number);
+}
+
+void ClientConnections::check_state() const {
+  page_budget_->check_state();
+  refusals_.check_state();
+  if (owner_->port == nullptr) return;
+  std::size_t unanswered = 0;
+  for (const auto& [number, caller] : callers_) {
+    caller->check_state();
+    unanswered += caller->waiting();
+  }
+  for (const std::uint64_t number : pending_)
+    HOLDFAST_CHECK(callers_.contains(number), number);
+  for (const std::uint64_t number : readers_)
+    HOLDFAST_CHECK(callers_.contains(number), number);
+  // Each callback that can still answer a request has a copy of `owner_`.
+  const auto callbacks = static_cast<std::size_t>(owner_.use_count() - 1);
+  HOLDFAST_CHECK(waiting_ <= callbacks, waiting_, callbacks);
+  HOLDFAST_CHECK(unanswered <= waiting_ + page_budget_->waiting(), unanswered, waiting_);
 }
 
 }  // namespace holdfast::protocol_server

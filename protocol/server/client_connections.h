@@ -86,6 +86,8 @@ class ClientConnections {
   // Closes all connections.  Responses that are produced later are discarded.
   void close();
 
+  void check_state() const;
+
  protected:
   RefusalLog& refusals() { return refusals_; }
 

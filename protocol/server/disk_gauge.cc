@@ -4,6 +4,8 @@
 #include <optional>
 #include <utility>
 
+#include "protocol/env/check.h"
+
 #include "protocol/text/units.h"
 
 namespace holdfast::protocol_server {
@@ -85,6 +87,12 @@ void DiskGauge::look_at_silence() {
                 {"next",
                  "this member does not vote until its disk answers; check the kernel log for "
                  "device errors, and replace the disk if it does not recover"}});
+}
+
+void DiskGauge::check_state() const {
+  const bool has_begun = free_ > 0 || is_low_;
+  HOLDFAST_CHECK(!has_begun || timer_.is_set());
+  HOLDFAST_CHECK(!has_begun || is_low_ == (free_ < wanted_bytes().value_or(reserve_)), free_);
 }
 
 }  // namespace holdfast::protocol_server

@@ -55,6 +55,8 @@ class DiskGauge {
   // The free bytes at the last check.
   std::uint64_t free_bytes() const { return free_; }
 
+  void check_state() const;
+
  private:
   void look();
   void look_at_space();

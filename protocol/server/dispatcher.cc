@@ -9,6 +9,7 @@
 
 #include "protocol/client/health.h"
 #include "protocol/link/hello.h"
+#include "protocol/model/points.h"
 #include "protocol/service/replicator.h"
 
 namespace holdfast::protocol_server {
@@ -141,13 +142,14 @@ void Dispatcher::handle(Request request, Reply reply) {
 }
 
 void Dispatcher::enqueue(PendingRequest pending) {
-  if (requests_ >= limits_.requests_max) {
+  if (requests_.is_full()) {
+    node_.ports().tracer.reach(Point::kRequestsFull);
     return pending.reply({pending.request.id,
                           Failed{.kind = ErrorKind::kOverloaded,
                                  .text = "too many requests in progress on this member; retry",
                                  .cause = ErrorCause::kTooManyRequests}});
   }
-  ++requests_;
+  requests_.add(1);
   if (entries_in(pending.request) > 0) {
     batcher_.add(std::move(pending));
   } else {
@@ -172,6 +174,7 @@ std::optional<EntryTime> Dispatcher::entry_time() const {
 void Dispatcher::serve(Replicator& service,
                        Journal& journal,
                        std::function<void(NodeId, const std::string&)> send_report) {
+  HOLDFAST_REQUIRE(!waiting_queries_);
   handler_.leave_log_to(&service);
   const auto time = [this]() -> std::optional<EntryTime> {
     if (handler_.refuses_appends(wanted_bytes())) return std::nullopt;
@@ -205,7 +208,7 @@ void Dispatcher::serve(Replicator& service,
 
 void Dispatcher::set_turn() {
   if (std::exchange(turn_set_, true)) return;
-  loop_.defer([this, self = std::weak_ptr<Dispatcher*>(self_)] {
+  loop_.defer([this, self = std::weak_ptr<Dispatcher*>(self_), token = turns_.token()] {
     if (!self.expired()) end_turn();
   });
 }
@@ -214,8 +217,8 @@ void Dispatcher::end_turn() {
   turn_set_ = false;
   std::vector<PendingRequest> all = std::exchange(queued_, {});
   const std::optional<EntryTime> time = entry_time();
-  const bool waits_for_time = !time && node_.coordinating();
-  if (!waits_for_time) {
+  waits_for_time_ = !time && node_.coordinating();
+  if (!waits_for_time_) {
     std::vector<PendingRequest> appends = batcher_.take_batch();
     std::ranges::move(appends, std::back_inserter(all));
   }
@@ -229,7 +232,7 @@ bool Dispatcher::is_learned(Position p) const {
 
 void Dispatcher::begin_all(std::vector<PendingRequest> all, std::optional<EntryTime> time) {
   HOLDFAST_CHECK(!node_.scheduler().in_fiber());
-  HOLDFAST_CHECK(all.size() <= requests_, all.size(), requests_);
+  HOLDFAST_CHECK(all.size() <= requests(), all.size(), requests());
   std::vector<StartingRequest> starting;
   const std::uint64_t now_ms = time && !time->is_unsure ? time->ms : wall_ms();
   const EntryTime of_entry = time.value_or(EntryTime{StartingRequest::kTimeUnknown});
@@ -241,9 +244,9 @@ void Dispatcher::begin_all(std::vector<PendingRequest> all, std::optional<EntryT
                         // This callback never runs if the request's fiber is cancelled.  That does
                         // no harm, because it happens only when the member stops.
                         .reply =
-                            [this, entries, reply = std::move(one.reply)](Response response) {
-                              HOLDFAST_CHECK(requests_ > 0);
-                              --requests_;
+                            [this, entries, reply = std::move(one.reply), token = started_.token()](
+                                Response response) {
+                              requests_.remove(1);
                               batcher_.on_answered(entries);
                               reply(std::move(response));
                             },
@@ -261,6 +264,22 @@ void Dispatcher::begin_all(std::vector<PendingRequest> all, std::optional<EntryT
     if (!host_.record) return begin();
     host_.record(starting, wanted_bytes(), begin);
   });
+}
+
+void Dispatcher::check_state() const {
+  const std::size_t waiting = queued_.size() + batcher_.size();
+  HOLDFAST_CHECK(waiting <= requests() && requests() <= waiting + started_.count(),
+                 requests(),
+                 waiting,
+                 started_.count());
+  HOLDFAST_CHECK(requests() > waiting || batcher_.in_progress() == 0, batcher_.in_progress());
+  HOLDFAST_CHECK(!turn_set_ || turns_.count() > 0);
+  HOLDFAST_CHECK(queued_.empty() || turn_set_, queued_.size());
+  HOLDFAST_CHECK(batcher_.empty() || turn_set_ || waits_for_time_ || batcher_.is_timer_set());
+  HOLDFAST_CHECK(handler_.reads() <= started_.count(), handler_.reads());
+  batcher_.check_state();
+  waiting_reads_.check_state();
+  if (waiting_queries_) waiting_queries_->check_state();
 }
 
 }  // namespace holdfast::protocol_server

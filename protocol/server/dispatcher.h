@@ -17,8 +17,11 @@
 #include <utility>
 #include <vector>
 
+#include "protocol/env/amount.h"
+
 #include "protocol/client/messages.h"
 #include "protocol/link/journal.h"
+#include "protocol/link/live_callbacks.h"
 #include "protocol/link/loop.h"
 #include "protocol/node.h"
 #include "protocol/server/append_batcher.h"
@@ -82,7 +85,7 @@ class Dispatcher {
   Dispatcher& operator=(const Dispatcher&) = delete;
 
   // The number of requests in progress, and the number of reads that wait for a future position.
-  std::size_t requests() const { return requests_; }
+  std::size_t requests() const { return requests_.used(); }
 
   std::size_t awaiting() const { return waiting_reads_.size(); }
 
@@ -126,6 +129,8 @@ class Dispatcher {
   // further appends.
   void handle(Request request, Reply reply);
 
+  void check_state() const;
+
  private:
   bool is_learned(Position p) const;
   void enqueue(PendingRequest pending);
@@ -147,10 +152,14 @@ class Dispatcher {
   RequestHandler handler_;
   Log::Reader reader_;
   // The number of requests that have started or are queued to start, and are not answered yet.
-  std::size_t requests_ = 0;
+  Amount requests_{limits_.requests_max};
+  LiveCallbacks started_;
   // The requests other than appends that start at the end of this iteration of the event loop.
   std::vector<PendingRequest> queued_;
   bool turn_set_ = false;
+  LiveCallbacks turns_;
+  // True if the last turn left the appends waiting, because their timestamp was not known.
+  bool waits_for_time_ = false;
   AppendBatcher batcher_;
   WaitingReads waiting_reads_;
   // Set if the member has a service.

@@ -11,6 +11,7 @@
 #include "protocol/client/append_many.h"
 #include "protocol/client/dialer.h"
 #include "protocol/client/request_traits.h"
+#include "protocol/model/points.h"
 
 namespace holdfast::protocol_server {
 namespace {
@@ -179,6 +180,7 @@ void Forwarder::expire() {
     return write.deadline <= now && !(write.is_sent && is_local());
   };
   for (const std::uint64_t number : numbers_of(writes_, is_late)) {
+    node_.ports().tracer.reach(Point::kForwardExpired);
     const Write& write = writes_.at(number);
     finish(number,
            write.is_sent
@@ -272,6 +274,7 @@ void Forwarder::resend_refused() {
     return number < last_written_;
   };
   for (const std::uint64_t number : numbers_of(writes_, is_overtaken)) {
+    node_.ports().tracer.reach(Point::kForwardOvertaken);
     finish(number,
            Failed{.kind = ErrorKind::kLostElection,
                   .text = "nothing written: the coordinator changed; retry"});
@@ -329,6 +332,7 @@ bool Forwarder::is_reached() {
       target_,
       "member " + std::to_string(int{target_.value}) +
           " coordinates, and this member cannot call its client address: " + last_error_);
+  node_.ports().tracer.reach(Point::kForwardUnreachable);
   while (!writes_.empty())
     finish(writes_.begin()->first, refusal);
   return false;
@@ -405,6 +409,8 @@ bool Forwarder::send(std::uint64_t number, Write& write) {
 // release or has a smaller limit on message sizes.
 void Forwarder::split(std::uint64_t number) {
   Write whole = std::move(writes_.extract(number).mapped());
+  HOLDFAST_CHECK(!whole.is_sent && !whole.is_further_part, number);
+  node_.ports().tracer.reach(Point::kForwardSplit);
   const AppendRequest all = std::get<AppendRequest>(std::move(whole.request.body));
 
   struct Parts {
@@ -441,6 +447,7 @@ void Forwarder::on_answer(std::uint64_t number, Response response) {
   if (found == writes_.end() || !found->second.is_sent) return;
   auto* const failed = std::get_if<Failed>(&response.body);
   if (failed != nullptr && is_worth_another_try(failed->kind, is_local())) {
+    node_.ports().tracer.reach(Point::kForwardRefused);
     guess_again(failed->coordinator);
     found->second.is_sent = false;
     found->second.refusal = std::move(*failed);
@@ -494,6 +501,28 @@ Failed Forwarder::not_coordinator(std::optional<NodeId> coordinator, const std::
           .coordinator = coordinator,
           .members =
               node_.members().list() ? dispatcher_.members().members : std::vector<ListedClient>()};
+}
+
+void Forwarder::check_state() const {
+  std::size_t sent = 0;
+  std::size_t parts = 0;
+  for (const auto& [number, write] : writes_) {
+    HOLDFAST_CHECK(number <= last_, number, last_);
+    if (write.is_sent) ++sent;
+    if (write.is_further_part) ++parts;
+  }
+  HOLDFAST_CHECK(sent == unanswered_, sent, unanswered_);
+  HOLDFAST_CHECK(parts == further_parts_, parts, further_parts_);
+  HOLDFAST_CHECK(writes_.empty() || timer_.is_set(), writes_.size());
+  HOLDFAST_CHECK(is_local() || unanswered_ <= responses_due_, unanswered_, responses_due_);
+  if (connection_ == nullptr) {
+    HOLDFAST_CHECK(responses_due_ == 0, responses_due_);
+    return;
+  }
+  HOLDFAST_CHECK(!is_local());
+  HOLDFAST_CHECK(guess_state_ != Guess::kAsked || responses_due_ > 0);
+  HOLDFAST_CHECK(!connection_->is_up() || !calling_since_);
+  connection_->check_state();
 }
 
 }  // namespace holdfast::protocol_server

@@ -60,6 +60,8 @@ class Forwarder {
   // True if forwarded writes wait for a coordinator that has reported progress lately.
   bool are_writes_moving() const;
 
+  void check_state() const;
+
  private:
   struct Write {
     Request request;

@@ -16,7 +16,10 @@
 #include <string>
 #include <vector>
 
+#include "protocol/env/amount.h"
+
 #include "protocol/client/messages.h"
+#include "protocol/link/live_callbacks.h"
 #include "protocol/link/loop.h"
 
 namespace holdfast::protocol_server {
@@ -54,9 +57,11 @@ class PageBudget : public std::enable_shared_from_this<PageBudget> {
   // Waits until take() would accept `page`.  The page itself is not kept.
   void wait(const Entries& page, Waiter waiter);
 
-  std::size_t bytes() const { return bytes_; }
+  std::size_t bytes() const { return bytes_.used(); }
 
   std::size_t waiting() const { return waiting_.size(); }
+
+  void check_state() const;
 
  private:
   struct Waiting {
@@ -70,8 +75,8 @@ class PageBudget : public std::enable_shared_from_this<PageBudget> {
   void check();
 
   Loop& loop_;
-  const std::size_t bytes_max_;
-  std::size_t bytes_ = 0;
+  Amount bytes_;
+  LiveCallbacks charges_;
   // The bytes charged to each connection.  A connection without an unsent page has no element.
   std::map<std::string, std::size_t> bytes_by_connection_;
   std::vector<Waiting> waiting_;

@@ -5,6 +5,8 @@
 #include <utility>
 #include <vector>
 
+#include "protocol/env/check.h"
+
 namespace holdfast::protocol_server {
 namespace {
 
@@ -113,6 +115,7 @@ void QuorumClock::tick() {
 }
 
 void QuorumClock::ask(NodeId member) {
+  HOLDFAST_REQUIRE(member != node_.options().self && !requests_.contains(member), member);
   const auto address = mesh_().reached_at(member);
   if (!address) return;
   const auto found = [this, member](const Welcome& welcome) {
@@ -126,6 +129,7 @@ void QuorumClock::ask(NodeId member) {
 }
 
 void QuorumClock::take(NodeId member, std::uint64_t clock_ms) {
+  HOLDFAST_REQUIRE(requests_.contains(member), member);
   const Instant asked = requests_.extract(member).mapped().asked;
   if (!readings_.note(member, clock_ms, asked, read_clocks())) return;
   settled_.insert(member);
@@ -160,6 +164,10 @@ void QuorumClock::warn(ClockReadings::Now now) {
   next_warning_ = now.steady + OncePerMinute::kMinute;
   journal_.say(
       Level::kWarning, "clock_unconfirmed", {{"why", why}, {"next", "run `holdfast doctor`"}});
+}
+
+void QuorumClock::check_state() const {
+  HOLDFAST_CHECK(timer_.is_set());
 }
 
 }  // namespace holdfast::protocol_server

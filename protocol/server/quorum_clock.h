@@ -47,6 +47,8 @@ class QuorumClock {
   // Returns an interval that contains the true time, or nothing if too few clocks have been read.
   std::optional<ClockReadings::Bounds> bounds();
 
+  void check_state() const;
+
  private:
   struct ClockRequest {
     // When the request was sent; until the connection is up, when the attempt to connect began.

@@ -105,6 +105,9 @@ class RequestHandler {
     service_ = service;
   }
 
+  // The number of reads in progress.
+  std::size_t reads() const { return reads_; }
+
  private:
   using Answer = decltype(Response::body);
 

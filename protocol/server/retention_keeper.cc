@@ -51,7 +51,9 @@ void RetentionKeeper::ask(const RetentionRequest& request) {
   HOLDFAST_REQUIRE(!is_asking_);
   is_asking_ = true;
   dispatcher_.handle({.body = request},
-                     [this, request](const Response& response) { take(request, response); });
+                     [this, request, token = requests_.token()](const Response& response) {
+                       take(request, response);
+                     });
 }
 
 // This may be called from inside an event handler of the node, so the next request is sent later,
@@ -82,6 +84,7 @@ void RetentionKeeper::take(const RetentionRequest& request, const Response& resp
 }
 
 void RetentionKeeper::carry_out() {
+  HOLDFAST_REQUIRE(report_ && report_->is_due);
   const auto known = clock_.bounds();
   const bool waits = report_->retention.age_ms != 0 && (!known || known->width_ms() > kSkewMaxMs);
   if (waits && context_.loop.now() >= next_warning_) {
@@ -98,6 +101,12 @@ void RetentionKeeper::carry_out() {
   const std::uint64_t earliest_ms = known ? known->earliest_ms : 0;
   ask({.purpose = Purpose::kCarryOut,
        .now_ms = earliest_ms - std::min(earliest_ms, ClockReadings::kErrorMaxMs)});
+}
+
+void RetentionKeeper::check_state() const {
+  HOLDFAST_CHECK(timer_.is_set());
+  HOLDFAST_CHECK(!is_asking_ || requests_.count() > 0);
+  clock_.check_state();
 }
 
 }  // namespace holdfast::protocol_server

@@ -11,6 +11,7 @@
 #include <optional>
 
 #include "protocol/link/journal.h"
+#include "protocol/link/live_callbacks.h"
 #include "protocol/node.h"
 #include "protocol/server/client_connection.h"
 #include "protocol/server/dispatcher.h"
@@ -36,6 +37,8 @@ class RetentionKeeper {
 
   std::uint64_t removed_bytes() const { return removed_bytes_; }
 
+  void check_state() const;
+
  private:
   void tick();
   void ask(const RetentionRequest& request);
@@ -49,6 +52,7 @@ class RetentionKeeper {
   const Duration interval_;
   QuorumClock clock_;
   bool is_asking_ = false;
+  LiveCallbacks requests_;
   std::optional<RetentionReport> report_;
   std::uint64_t removed_bytes_ = 0;
   Instant next_warning_;

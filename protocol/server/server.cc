@@ -110,17 +110,18 @@ void Server::propose_first_roles() {
   const RetentionRequest request{.purpose = RetentionRequest::Purpose::kSetRoles,
                                  .now_ms = std::max<std::uint64_t>(dispatcher_.wall_ms(), 1),
                                  .roles = first_roles_->table()};
-  dispatcher_.handle({.body = request}, [this](const Response& response) {
-    proposes_first_roles_ = false;
-    const auto* const failed = std::get_if<Failed>(&response.body);
-    if (failed == nullptr || failed->kind != ErrorKind::kBadRequest) return;
-    first_roles_.reset();
-    host_.journal.say(
-        Level::kError,
-        "configuration_refused",
-        {{"why", "the log cannot take [roles]: " + failed->text},
-         {"next", "correct the table, and restart; until then it applies to this member"}});
-  });
+  dispatcher_.handle(
+      {.body = request}, [this, token = proposals_.token()](const Response& response) {
+        proposes_first_roles_ = false;
+        const auto* const failed = std::get_if<Failed>(&response.body);
+        if (failed == nullptr || failed->kind != ErrorKind::kBadRequest) return;
+        first_roles_.reset();
+        host_.journal.say(
+            Level::kError,
+            "configuration_refused",
+            {{"why", "the log cannot take [roles]: " + failed->text},
+             {"next", "correct the table, and restart; until then it applies to this member"}});
+      });
 }
 
 // Wraps `reply`, so that a report of the settings becomes a temporary error while this coordinator
@@ -172,6 +173,7 @@ Server::Reply Server::with_details(ListenersRequest::Detail detail, Reply reply)
 }
 
 void Server::serve(Replicator& service) {
+  HOLDFAST_REQUIRE(service_ == nullptr);
   service_ = &service;
   const auto send_report = [this](NodeId to, const std::string& report) {
     host_.mesh().send_report(to, report);
@@ -237,6 +239,16 @@ bool Server::are_entries_moving() const {
 
 bool Server::is_ready() const {
   return node_.is_ready() && why_unready(dispatcher_.status(), dispatcher_.branch()).empty();
+}
+
+void Server::check_state() const {
+  HOLDFAST_CHECK(!proposes_first_roles_ || proposals_.count() > 0);
+  disk_.check_state();
+  dispatcher_.check_state();
+  forwarder_.check_state();
+  retention_.check_state();
+  guard_.check_state();
+  shutdown_.check_state();
 }
 
 }  // namespace holdfast::protocol_server

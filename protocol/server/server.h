@@ -21,6 +21,7 @@
 #include <string>
 #include <utility>
 
+#include "protocol/link/live_callbacks.h"
 #include "protocol/node.h"
 #include "protocol/server/address_guard.h"
 #include "protocol/server/admission.h"
@@ -152,6 +153,9 @@ class Server {
 
   const RetentionKeeper& retention() const { return retention_; }
 
+  // Requires: the node has not stopped, because that drops the requests in progress.
+  void check_state() const;
+
  private:
   std::optional<std::uint64_t> free_bytes() const;
   Duration commit_waits() const;
@@ -170,6 +174,7 @@ class Server {
   // refuses the table.
   std::optional<Roles> first_roles_;
   bool proposes_first_roles_ = false;
+  LiveCallbacks proposals_;
   Replicator* service_ = nullptr;
   DiskGauge disk_;
   Dispatcher dispatcher_;

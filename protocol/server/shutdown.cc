@@ -4,6 +4,8 @@
 #include <utility>
 #include <variant>
 
+#include "protocol/env/check.h"
+
 namespace holdfast::protocol_server {
 namespace {
 
@@ -34,6 +36,7 @@ void Shutdown::begin() {
 }
 
 void Shutdown::enter(Stage stage, Duration at_most) {
+  HOLDFAST_REQUIRE(stage > stage_, stage, stage_);
   stage_ = stage;
   deadline_ = loop_.now() + at_most;
 }
@@ -65,7 +68,7 @@ bool Shutdown::hands_over() {
   }
   is_asking_ = true;
   endpoints_.handle({.patience = kHandOver, .body = HandOverRequest{*to}},
-                    [this, to](const Response& response) {
+                    [this, to, token = requests_.token()](const Response& response) {
                       is_asking_ = false;
                       // A refused hand-over never reached the successor, so only an accepted one
                       // marks the successor as tried.
@@ -90,6 +93,11 @@ std::optional<NodeId> Shutdown::next_successor() const {
 bool Shutdown::may_yet_answer(NodeId other) const {
   return other != node_.options().self && !tried_.contains(other) &&
          node_.silence_of(other) <= node_.options().election_timeout;
+}
+
+void Shutdown::check_state() const {
+  HOLDFAST_CHECK(stage_ == Stage::kNotBegun || is_over() || timer_.is_set(), stage_);
+  HOLDFAST_CHECK(!is_asking_ || requests_.count() > 0);
 }
 
 }  // namespace holdfast::protocol_server

@@ -13,6 +13,7 @@
 #include <optional>
 #include <set>
 
+#include "protocol/link/live_callbacks.h"
 #include "protocol/link/loop.h"
 #include "protocol/node.h"
 #include "protocol/server/dispatcher.h"
@@ -46,6 +47,8 @@ class Shutdown {
   // True once the shutdown is complete and the process may exit.
   bool is_over() const { return stage_ == Stage::kOver; }
 
+  void check_state() const;
+
  private:
   enum class Stage : std::uint8_t { kNotBegun, kHandingOver, kDraining, kFlushing, kOver };
 
@@ -65,6 +68,7 @@ class Shutdown {
   Instant deadline_;
   // True while a request to hand over the coordinator's role is in progress.
   bool is_asking_ = false;
+  LiveCallbacks requests_;
   // The members to which this one has passed the role during the shutdown.  If the role has come
   // back, they are stopping too, or are unfit.
   std::set<NodeId> tried_;

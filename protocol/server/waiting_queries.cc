@@ -5,6 +5,8 @@
 #include <string>
 #include <utility>
 
+#include "protocol/env/check.h"
+
 namespace holdfast::protocol_server {
 namespace {
 
@@ -29,7 +31,7 @@ void WaitingQueries::add(PendingRequest pending) {
   auto known = questions_.find(request.question);
   const std::size_t bytes = known == questions_.end() ? request.question.size() : 0;
   std::optional<Failed> refusal = host_.refusal();
-  if (!refusal && (size_ >= kQueriesMax || question_bytes_ + bytes > kQuestionBytesMax)) {
+  if (!refusal && (size_.is_full() || !question_bytes_.has_room_for(bytes))) {
     refusal = Failed{.kind = ErrorKind::kOverloaded,
                      .text = "too many watches wait at this machine; ask another, or a listener"};
   }
@@ -39,8 +41,8 @@ void WaitingQueries::add(PendingRequest pending) {
     const auto text = std::make_shared<const std::string>(std::move(request.question));
     known = questions_.emplace(*text, Question{text}).first;
   }
-  question_bytes_ += bytes;
-  ++size_;
+  question_bytes_.add(bytes);
+  size_.add(1);
   known->second.asked_at = 0;
   known->second.watches.push_back({pending.request.id,
                                    std::move(pending.reply),
@@ -56,17 +58,17 @@ void WaitingQueries::on_changed() {
 }
 
 void WaitingQueries::plan_round() {
-  if (size_ == 0 || !asked_.empty() || std::exchange(is_round_planned_, true)) return;
+  if (size() == 0 || !asked_.empty() || round_due_.is_set()) return;
   round_due_.set(std::max(loop_.now(), pause_until_));
 }
 
 void WaitingQueries::begin_round() {
-  is_round_planned_ = false;
+  HOLDFAST_CHECK(asked_.empty(), asked_.size());
   if (host_.refusal()) return sweep();
   std::vector<RoundQuestion> round;
+  const std::size_t most = lowered(Limit::kRoundQuestions, kRoundQuestionsMax);
   auto next = last_asked_ ? questions_.upper_bound(*last_asked_) : questions_.begin();
-  for (std::size_t left = questions_.size(); left > 0 && round.size() < kRoundQuestionsMax;
-       --left) {
+  for (std::size_t left = questions_.size(); left > 0 && round.size() < most; --left) {
     if (next == questions_.end()) next = questions_.begin();
     Question& question = (next++)->second;
     if (question.watches.empty() || std::exchange(question.asked_at, changes_) == changes_)
@@ -77,11 +79,13 @@ void WaitingQueries::begin_round() {
     round.push_back({question.text, all_know_it ? std::optional(hash) : std::nullopt});
     asked_.push_back(&question);
   }
-  if (!round.empty())
-    host_.ask(std::move(round), [this](const QueryRound& done) { end_round(done); });
+  if (round.empty()) return;
+  host_.ask(std::move(round),
+            [this, token = rounds_.token()](const QueryRound& done) { end_round(done); });
 }
 
 void WaitingQueries::end_round(const QueryRound& round) {
+  HOLDFAST_REQUIRE(!asked_.empty() && round.answers.size() <= asked_.size(), asked_.size());
   const std::vector<Question*> asked = std::exchange(asked_, {});
   for (std::size_t i = 0; i < asked.size(); ++i) {
     if (i >= round.answers.size()) {
@@ -129,7 +133,7 @@ void WaitingQueries::sweep() {
     });
     const bool is_unused =
         at->second.watches.empty() && std::ranges::count(asked_, &at->second) == 0;
-    if (is_unused) question_bytes_ -= at->first.size();
+    if (is_unused) question_bytes_.remove(at->first.size());
     at = is_unused ? questions_.erase(at) : std::next(at);
   }
   if (!questions_.empty()) sweep_due_.set(now + kSweepInterval);
@@ -150,7 +154,7 @@ void WaitingQueries::settle(Question& question, const Decide& outcome) {
       watches[kept - 1] = std::move(watches[i]);
     }
   }
-  size_ -= watches.size() - kept;
+  size_.remove(watches.size() - kept);
   watches.resize(kept);
 }
 
@@ -158,6 +162,23 @@ void WaitingQueries::settle(Question& question, const Decide& outcome) {
 void WaitingQueries::send_replies() {
   for (const auto& reply : std::exchange(replies_, {}))
     reply();
+}
+
+void WaitingQueries::check_state() const {
+  std::size_t watches = 0;
+  std::size_t bytes = 0;
+  bool needs_round = false;
+  for (const auto& [text, question] : questions_) {
+    watches += question.watches.size();
+    bytes += text.size();
+    needs_round |= !question.watches.empty() && question.asked_at != changes_;
+  }
+  HOLDFAST_CHECK(watches == size_.used(), watches, size_.used());
+  HOLDFAST_CHECK(bytes == question_bytes_.used(), bytes, question_bytes_.used());
+  HOLDFAST_CHECK(!needs_round || round_due_.is_set() || !asked_.empty());
+  HOLDFAST_CHECK(asked_.empty() || rounds_.count() > 0, asked_.size());
+  HOLDFAST_CHECK(questions_.empty() || sweep_due_.is_set(), questions_.size());
+  HOLDFAST_CHECK(replies_.empty(), replies_.size());
 }
 
 }  // namespace holdfast::protocol_server

@@ -13,6 +13,9 @@
 #include <string_view>
 #include <vector>
 
+#include "protocol/env/amount.h"
+
+#include "protocol/link/live_callbacks.h"
 #include "protocol/link/loop.h"
 #include "protocol/server/request_handler.h"
 #include "protocol/service/query_round.h"
@@ -43,7 +46,9 @@ class WaitingQueries {
   // Reports that the service's state has changed.  May be called in a step of the node.
   void on_changed();
 
-  std::size_t size() const { return size_; }
+  std::size_t size() const { return size_.used(); }
+
+  void check_state() const;
 
  private:
   struct Watch {
@@ -83,14 +88,14 @@ class WaitingQueries {
   // Each key refers to the text of its question.  A question without watches is removed by sweep(),
   // unless a round is running.
   Questions questions_;
-  std::size_t size_ = 0;
-  std::size_t question_bytes_ = 0;
+  Amount size_{Limit::kWatches, kQueriesMax};
+  Amount question_bytes_{kQuestionBytesMax};
   std::uint64_t changes_ = 1;
   // The questions of the running round, and the last question that was answered.  The next round
   // continues after that question, so that all get their turn.
   std::vector<Question*> asked_;
   Payload last_asked_;
-  bool is_round_planned_ = false;
+  LiveCallbacks rounds_;
   Instant pause_until_;
   std::vector<std::function<void()>> replies_;
   Timer round_due_;

@@ -42,7 +42,7 @@ void WaitingReads::check_by(Instant deadline) {
 // positions that are learned in the same event.
 void WaitingReads::on_learned() {
   if (reads_.empty() || std::exchange(is_check_posted_, true)) return;
-  loop_.post([this, self = std::weak_ptr<WaitingReads*>(self_)] {
+  loop_.post([this, self = std::weak_ptr<WaitingReads*>(self_), token = posted_checks_.token()] {
     if (self.expired()) return;
     is_check_posted_ = false;
     check();
@@ -73,6 +73,14 @@ void WaitingReads::check() {
     }
   }
   if (earliest != Instant::never()) check_by(earliest);
+}
+
+void WaitingReads::check_state() const {
+  HOLDFAST_CHECK(!is_check_posted_ || posted_checks_.count() > 0);
+  HOLDFAST_CHECK(next_deadline_ == Instant::never() || timer_.is_set());
+  HOLDFAST_CHECK(reads_.empty() || timer_.is_set(), reads_.size());
+  for (const Read& read : reads_)
+    HOLDFAST_CHECK(next_deadline_ <= read.deadline, read.pending.request.id);
 }
 
 }  // namespace holdfast::protocol_server

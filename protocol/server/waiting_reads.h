@@ -10,6 +10,7 @@
 #include <optional>
 #include <vector>
 
+#include "protocol/link/live_callbacks.h"
 #include "protocol/link/loop.h"
 #include "protocol/server/request_handler.h"
 
@@ -48,6 +49,8 @@ class WaitingReads {
 
   std::size_t size() const { return reads_.size(); }
 
+  void check_state() const;
+
  private:
   struct Read {
     PendingRequest pending;
@@ -63,6 +66,7 @@ class WaitingReads {
   const Host host_;
   std::vector<Read> reads_;
   bool is_check_posted_ = false;
+  LiveCallbacks posted_checks_;
   // The time of the next check, for which `timer_` is set.
   Instant next_deadline_ = Instant::never();
   Timer timer_;

@@ -283,6 +283,7 @@ void ClientPool::stream(NodeId first, std::uint32_t count, std::optional<std::si
   }
   std::unique_ptr<StreamChannel> channel;
   for (; queue.outstanding() > 0; queue.expire(loop_.now())) {
+    queue.check_state();
     if (queue.is_due_to_connect(loop_.now())) {
       const auto to = queue.route().target();
       auto opened = dialer.open_stream(

@@ -136,6 +136,12 @@ void RpcPort::accept(const std::shared_ptr<RpcExchange>& exchange) {
   calls_.back()->begin();
 }
 
+void RpcPort::check_calls() const {
+  check_state();
+  for (const auto& call : calls_)
+    if (!call->ended()) call->check_state();
+}
+
 void RpcPort::close() {
   is_closed_ = true;
   for (const auto& call : calls_)

@@ -44,6 +44,8 @@ class RpcPort : public protocol_server::RpcEndpoint {
   // Ends all calls, as holdfastd does just before it exits.  Messages under way are lost.
   void close();
 
+  void check_calls() const;
+
  private:
   template <typename Decisions>
   class Transport;

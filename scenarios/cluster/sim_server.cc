@@ -371,6 +371,15 @@ bool SimServer::is_ready_but_for_silent_disk() const {
          protocol_client::why_unready(status, server_.dispatcher().branch()).empty();
 }
 
+void SimServer::check_state() const {
+  mesh_.check_state();
+  // A node that stops drops its requests without answering them.
+  if (node_.failure()) return;
+  server_.check_state();
+  client_connections_.check_state();
+  rpc_.check_calls();
+}
+
 std::string SimServer::excess() const {
   const auto over = [](std::size_t count, std::size_t max, const char* what) {
     return std::to_string(count) + " " + what + "; the limit is " + std::to_string(max);

@@ -195,6 +195,8 @@ class SimServer final : private protocol_link::Journal,
   // Returns a description of a resource limit that the server exceeds, or "" if it exceeds none.
   std::string excess() const;
 
+  void check_state() const;
+
  private:
   void say(protocol_link::Level level, std::string_view event, const Fields& fields) override;
 

@@ -24,6 +24,7 @@ RpcStreamLoad& RpcStreamLoad::operator+=(const RpcStreamLoad& other) {
 }
 
 RpcStreamLoad& RpcStreamLoad::operator-=(const RpcStreamLoad& other) {
+  HOLDFAST_REQUIRE(other.requests <= requests && other.entries <= entries && other.bytes <= bytes);
   requests -= other.requests;
   entries -= other.entries;
   bytes -= other.bytes;
@@ -101,7 +102,7 @@ void RpcAppendStreamCall::answered(Place place, const std::vector<AppendOutcome>
   // The remaining entries are passed on in a later task, because this may be called from inside an
   // event handler of the node.
   if (unsent_ > 0 && !std::exchange(will_hand_on_, true)) {
-    post([this] {
+    post([this, token = posted_.token()] {
       will_hand_on_ = false;
       hand_on();
     });
@@ -120,6 +121,7 @@ void RpcAppendStreamCall::write_on() {
 void RpcAppendStreamCall::written() {
   HOLDFAST_REQUIRE(writing_ > 0);
   for (; writing_ > 0; --writing_, ++first_batch_) {
+    HOLDFAST_CHECK(!batches_.empty() && batches_.front().missing == 0, first_batch_);
     held_ -= batches_.front().load;
     batches_.pop_front();
   }
@@ -141,6 +143,22 @@ void RpcAppendStreamCall::stop_reading(const std::optional<Failed>& refusal) {
 void RpcAppendStreamCall::end_if_done() {
   if (!has_read_all_ || !batches_.empty()) return;
   refusal_ ? fail(*refusal_) : end({});
+}
+
+void RpcAppendStreamCall::check_state() const {
+  RpcStreamLoad load;
+  std::size_t missing = 0;
+  for (const Batch& batch : batches_) {
+    load += batch.load;
+    missing += batch.missing;
+  }
+  HOLDFAST_CHECK(load.requests == held_.requests, load.requests, held_.requests);
+  HOLDFAST_CHECK(load.entries == held_.entries, load.entries, held_.entries);
+  HOLDFAST_CHECK(load.bytes == held_.bytes, load.bytes, held_.bytes);
+  HOLDFAST_CHECK(missing == unsent_ + unanswered_, missing, unsent_, unanswered_);
+  HOLDFAST_CHECK(will_hand_on_ ? posted_.count() > 0 : !may_hand_on(), unsent_, unanswered_);
+  HOLDFAST_CHECK(writing_ <= batches_.size(), writing_, batches_.size());
+  HOLDFAST_CHECK(writing_ > 0 || batches_.empty() || batches_.front().missing > 0);
 }
 
 }  // namespace holdfast::protocol_server

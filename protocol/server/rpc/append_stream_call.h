@@ -53,6 +53,8 @@ class RpcAppendStreamCall : public RpcCall {
 
   void begin() override { read(held_); }
 
+  void check_state() const override;
+
  protected:
   // Asks the transport to read request messages and to pass them to take(), in order.  `held` is
   // the size of the unfinished requests that take() already has; the transport pauses when that and
@@ -108,6 +110,7 @@ class RpcAppendStreamCall : public RpcCall {
   Place next_;
   std::size_t unsent_ = 0;
   bool will_hand_on_ = false;
+  LiveCallbacks posted_;
   std::size_t unanswered_ = 0;
   bool has_read_all_ = false;
   // The error of an invalid last request.  The call ends with this error once the earlier requests

@@ -29,12 +29,19 @@ void RpcEndpoint::ask(const std::shared_ptr<RpcCall>& call, Request request, Ans
   request.forward = true;
   request.peer = call->peer();
   handle_(std::move(request),
-          [this, writes, weak = std::weak_ptr(call), answered = std::move(answered)](
-              const Response& response) {
+          [this,
+           writes,
+           token = requests_.token(),
+           weak = std::weak_ptr(call),
+           answered = std::move(answered)](const Response& response) {
             HOLDFAST_CHECK(!writes || waiting_ > 0);
             waiting_ -= writes ? 1 : 0;
             if (const auto alive = weak.lock()) answered(response);
           });
+}
+
+void RpcEndpoint::check_state() const {
+  HOLDFAST_CHECK(waiting_ <= requests_.count(), waiting_, requests_.count());
 }
 
 void RpcCall::end(const RpcEnd& how) {

@@ -17,6 +17,7 @@
 #include <tl/expected.hpp>
 
 #include "protocol/client/messages.h"
+#include "protocol/link/live_callbacks.h"
 #include "protocol/link/loop.h"
 #include "protocol/server/page_budget.h"
 
@@ -51,6 +52,8 @@ class RpcEndpoint {
 
   PageBudget& page_budget() { return *page_budget_; }
 
+  void check_state() const;
+
  private:
   Loop& loop_;
   const Handle handle_;
@@ -58,6 +61,7 @@ class RpcEndpoint {
       std::make_shared<PageBudget>(loop_, PageBudget::kBytesDefault);
   bool winding_down_ = false;
   std::size_t waiting_ = 0;
+  LiveCallbacks requests_;
 };
 
 // How a call ends.  The default value means success.
@@ -98,6 +102,9 @@ class RpcCall : public std::enable_shared_from_this<RpcCall> {
   bool ended() const { return ended_; }
 
   const std::shared_ptr<const Peer>& peer() const { return peer_; }
+
+  // Requires: not ended().
+  virtual void check_state() const {}
 
  protected:
   using Body = decltype(Request::body);
