@@ -5,6 +5,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "scenarios/subjects/protocols/plans.h"
 #include "scenarios/subjects/protocols/schedules.h"
 #include "scenarios/subjects/protocols/seeds.h"
 
@@ -98,6 +99,40 @@ TEST(UserProtocol, WhatIsSavedSurvivesAllButALostDisk) {
   EXPECT_THAT(first_violation(protocol, 200).value().text,
               HasSubstr("a count is lost ('1' was set at #"));
   EXPECT_EQ(explored_violation(protocol).value().text, "a count is lost ('1' was set at #3)");
+}
+
+TEST(UserProtocol, BothCheckTheStateOfAProcess) {
+  struct Leaky final : ProtocolProcess {
+    void start() override {}
+
+    void on_frame(const Frame&) override {}
+
+    void on_request(std::string_view, std::int64_t) override { ++open; }
+
+    void check_state() const override {
+      if (open > 1) throw std::logic_error("two are open");
+    }
+
+    int open = 0;
+  };
+
+  Protocol protocol = counter();
+  protocol.make = [](NodeContext&) { return std::make_unique<Leaky>(); };
+  EXPECT_THAT(first_violation(protocol, 20).value().text, HasSubstr("check_state(): two are open"));
+  EXPECT_THAT(explored_violation(protocol).value().text, HasSubstr("check_state(): two are open"));
+}
+
+TEST(UserProtocol, TransformedPlansLackTheFaultsThatAreLeftOut) {
+  Protocol protocol = counter();
+  protocol.without = {sim::FaultKind::kCrashTorn, sim::FaultKind::kJump};
+  for (std::uint64_t seed = 1; seed <= 200; ++seed) {
+    scenarios::RunPlan plan = draw_plan(protocol, seed);
+    scenarios::transform(plan, leeway_of(protocol), scenarios::Transforms::kAll, {});
+    for (const sim::Fault& fault : plan.faults) {
+      using enum sim::FaultKind;
+      EXPECT_THAT(fault.kind, ::testing::Not(::testing::AnyOf(kCrashTorn, kJump, kWipe, kBitFlip)));
+    }
+  }
 }
 
 TEST(UserProtocol, SavesFailInBoth) {

@@ -1,5 +1,11 @@
 #include "tools/holdfast-sim/base/play.h"
 
+#include <algorithm>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -134,6 +140,61 @@ TEST(Choice, ARunWithClientsGivesWayToAnotherSize) {
   ASSERT_EQ(plan_of(choice, 3).value().cluster.clients.on, 1);
   choice.settings = {{"nodes", "1"}};
   EXPECT_EQ(plan_of(choice, 3).value().cluster.clients.on, 0);
+}
+
+scenarios::RunPlan transformed(const char* scenario,
+                               std::uint64_t seed,
+                               std::vector<std::pair<std::string, std::string>> settings) {
+  return plan_of({.scenario = scenarios::find_scenario(scenario), .settings = std::move(settings)},
+                 seed)
+      .value();
+}
+
+TEST(Transforms, ChangeAShareOfTheSeedsAndLeaveThemValid) {
+  int changed = 0;
+  for (std::uint64_t seed = 1; seed <= 300; ++seed) {
+    const scenarios::RunPlan drawn = transformed("swarm", seed, {{"transform", "none"}});
+    EXPECT_TRUE(drawn.faults ==
+                scenarios::log_subject()
+                    .draw(*scenarios::find_scenario("swarm"), seed, sim::Profile::kDefault)
+                    .faults);
+    changed += transformed("swarm", seed, {}) == drawn ? 0 : 1;
+    const scenarios::RunPlan plan = transformed("swarm", seed, {{"transform", "all"}});
+    EXPECT_EQ(validate(plan), "") << seed;
+    EXPECT_EQ(plan.operations.size(), drawn.operations.size()) << seed;
+  }
+  EXPECT_THAT(changed, testing::AllOf(testing::Gt(100), testing::Lt(200)));
+}
+
+TEST(Transforms, AGapLiesInsideAFaultAndHasNoOperations) {
+  for (std::uint64_t seed = 1; seed <= 50; ++seed) {
+    const scenarios::RunPlan drawn = transformed("coordinator_crash", seed, {});
+    EXPECT_EQ(drawn.faults.size(), 5u) << "an exact scenario is transformed only on request";
+    const scenarios::RunPlan plan = transformed("coordinator_crash", seed, {{"transform", "all"}});
+    const Duration gap = plan.world.length - drawn.world.length;
+    EXPECT_GT(gap, drawn.world.length) << seed;
+    EXPECT_GT(std::ranges::max(plan.faults, {}, &sim::Fault::duration).duration, gap) << seed;
+    for (std::size_t i = 0; i < plan.operations.size(); ++i) {
+      EXPECT_THAT(plan.operations[i].at - drawn.operations[i].at, testing::AnyOf(Duration(), gap))
+          << seed;
+    }
+  }
+}
+
+TEST(Transforms, RespectTheUsersSettings) {
+  std::set<sim::FaultClass> classes;
+  for (std::uint64_t seed = 1; seed <= 200; ++seed) {
+    const scenarios::RunPlan plan = transformed(
+        "steady", seed, {{"transform", "all"}, {"schedule.crashes_every", "0s"}, {"length", "2s"}});
+    EXPECT_EQ(plan.world.length, Duration::seconds(2));
+    for (const sim::Fault& fault : plan.faults)
+      classes.insert(info(fault.kind).fault_class);
+  }
+  EXPECT_TRUE(classes.contains(sim::FaultClass::kWipes));
+  EXPECT_FALSE(classes.contains(sim::FaultClass::kCrashes));
+  Choice choice = duel();
+  choice.settings = {{"transform", "0"}};
+  EXPECT_EQ(plan_of(choice, 1).error(), "--set transform=0: use one of none some all");
 }
 
 TEST(Choice, AClusterOfAnotherSizeHasItsMajority) {
