@@ -11,13 +11,12 @@
 #include "properties/clients/settings.h"
 #include "properties/clients/times.h"
 #include "properties/clients/truthful.h"
-#include "properties/liveness/available.h"
 #include "properties/liveness/bounded.h"
 #include "properties/liveness/first_attempt.h"
 #include "properties/liveness/links.h"
 #include "properties/liveness/no_holes.h"
 #include "properties/liveness/progress.h"
-#include "properties/liveness/steady.h"
+#include "properties/liveness/recovery_time.h"
 #include "properties/liveness/whole_log.h"
 #include "properties/safety/agreement.h"
 #include "properties/safety/conflict.h"
@@ -61,10 +60,10 @@ constexpr auto kCatalog = std::to_array<CatalogEntry>({
     {&kMonotonic, make<Monotonic>},
     {&kNoAbort, make<NoAbort>},
     {&kHistory, make<History>},
-    {&kProgress, make<Progress>},
-    {&kSteady, make<Steady>},
+    {&kProgress, make<ReportedJudge<kProgress>>},
+    {&kSteady, make<ReportedJudge<kSteady>>},
     {&kBounded, make<Bounded>},
-    {&kAvailable, make<Available>},
+    {&kRecoveryTime, make<ReportedJudge<kRecoveryTime>>},
     {&kTruthful, make<Truthful>},
     {&kConflict, make<Conflict>},
     {&kTimes, make<Times>},

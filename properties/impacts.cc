@@ -43,7 +43,7 @@ constexpr std::pair<std::string_view, std::string_view> kImpacts[] = {
     {"steady", "appends are refused or end with an unknown outcome more often than they need to"},
     {"bounded",
      "a member can run out of memory, connections, bandwidth or disk space, and stop serving"},
-    {"available", "clients cannot append although enough members are healthy and reachable"},
+    {"recovery_time", "an outage lasts much longer than the faults that have caused it"},
     {"truthful",
      "clients are sent to a member that cannot serve them, or an outage raises no alarm"},
     {"conflict", "members keep serving different entries at the same position, and nobody is told"},

@@ -19,11 +19,9 @@
 #include "properties/facts/facts.h"
 #include "properties/facts/judge.h"
 #include "properties/facts/verdict.h"
-#include "properties/liveness/available.h"
 #include "properties/liveness/bounded.h"
 #include "properties/liveness/no_holes.h"
 #include "properties/liveness/progress.h"
-#include "properties/liveness/steady.h"
 #include "properties/liveness/whole_log.h"
 #include "properties/safety/conflict.h"
 #include "properties/safety/durability.h"
@@ -62,21 +60,14 @@ class JudgeSet {
 
   const Facts& facts() const { return facts_; }
 
-  // Returns the judge of progress.  The simulation tells this judge which operations must complete
-  // in the last, fault-free phase of the run.
+  // Returns the judge that is told which machines must read the log at the end of the run.
   //
   // This accessor and the following ones return null if the constructor's `profile` disables the
   // judge.  A profile says how severe the run's faults may be (properties/catalog.h).
-  Progress* progress() { return progress_; }
-
-  // Returns the judge that is told which machines must read the log at the end of the run.
   WholeLog* whole_log() { return whole_log_; }
 
   // Returns the judge that is shown the fields of the entries that are read.
   NoHoles* no_holes() { return no_holes_; }
-
-  // Returns the judge that limits how often the coordinator (the leader) may change.
-  Steady* steady() { return steady_; }
 
   Durability* durability() { return durability_; }
 
@@ -91,9 +82,7 @@ class JudgeSet {
   // Returns the judge to which the simulation reports that a resource limit was exceeded.
   Bounded* bounded() { return bounded_; }
 
-  // These five return the judges to which the simulation reports what its clients observe.
-  Available* available() { return available_; }
-
+  // These four return the judges to which the simulation reports what its clients observe.
   Truthful* truthful() { return truthful_; }
 
   Times* times() { return times_; }
@@ -132,16 +121,13 @@ class JudgeSet {
   Verdict verdict_;
   Facts facts_;
   std::vector<std::unique_ptr<Judge>> judges_;
-  Progress* progress_ = nullptr;
   WholeLog* whole_log_ = nullptr;
   NoHoles* no_holes_ = nullptr;
-  Steady* steady_ = nullptr;
   OncePerKey* once_per_key_ = nullptr;
   Durability* durability_ = nullptr;
   Feeds* feeds_ = nullptr;
   Lists* lists_ = nullptr;
   Bounded* bounded_ = nullptr;
-  Available* available_ = nullptr;
   Truthful* truthful_ = nullptr;
   Times* times_ = nullptr;
   SettingsJudge* settings_ = nullptr;

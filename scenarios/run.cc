@@ -18,6 +18,7 @@
 #include "scenarios/cluster/feed_check.h"
 #include "scenarios/cluster/first_attempts.h"
 #include "scenarios/cluster/last_commands.h"
+#include "scenarios/cluster/recovery_watch.h"
 #include "scenarios/cluster/rollout.h"
 #include "scenarios/cluster/state_machines.h"
 #include "scenarios/healed_core.h"
@@ -84,7 +85,6 @@ class Run {
       state_machines_ ? make_last_calls() : settle();
       end_repairs();
     }
-    if (undecided_ && cluster_.judge_set().progress()) cluster_.judge_set().progress()->withdraw();
     // The judges' demands on the end of a run do not apply to a run that was stopped early.
     if (!is_beyond() && !is_stopped_early_) {
       if (state_machines_) state_machines_->finish();
@@ -222,7 +222,8 @@ class Run {
       return cluster_.voting().contains(id) && std::ranges::all_of(member_ids(), counts_it);
     };
     if (run_until(is_back, plan_.liveness_events_max) || is_cut_short()) return;
-    cluster_.judge_set().progress()->object(
+    cluster_.judge_set().object(
+        properties::kProgress,
         id,
         "this member keeps a directory that another one has replaced, so its votes never count");
   }
@@ -290,6 +291,7 @@ class Run {
     std::uint64_t asked = 0;
     const auto done = [&] {
       if (state_machines_) state_machines_->after_event();
+      cluster_.recovery().after_event();
       return violated() || (asked++ % every == 0 && reached());
     };
     while (!violated() && !reached()) {
@@ -397,7 +399,6 @@ class Run {
     std::vector<NodeId> ids;
     for_each_node(core, [&](NodeId id) { ids.push_back(id); });
     must_vote_ = core & cluster_.lists_in_use().front().members;
-    const NodeSet lost = must_vote_ - cluster_.voting();
     heal(core);
     // If the members hold elections by themselves, or the member list changes, the append may
     // succeed on any member.
@@ -406,18 +407,20 @@ class Run {
     const std::uint64_t pick =
         sim::below(KeyedRandom(plan_.world.seed).at("leader").draw(), ids.size());
     const auto by = automatic ? std::nullopt : std::optional(ids[pick]);
-    properties::Progress& progress = *cluster_.judge_set().progress();
     // If the run tests a user's state machine, it must not add an entry of its own to the log.  The
     // calls that the state machine's clients make after the faults append instead.
     appended_ = state_machines_ != nullptr;
-    if (!appended_)
-      progress.require({.goal = properties::Goal::kAppend, .by = by, .outside = automatic});
-    for (const NodeId id : ids)
-      if (lost.contains(id)) progress.require({.goal = properties::Goal::kVote, .by = id});
-    const bool met = wait_for(automatic ? member_ids() : std::vector<NodeId>{*by});
-    if (!met) excuse_if_disks_were_lost();
-    if (!met && !undecided_) liveness_failed_ = true;
-    return met;
+    if (wait_for(automatic ? member_ids() : std::vector<NodeId>{*by})) return true;
+    excuse_if_disks_were_lost();
+    if (is_cut_short()) return false;
+    liveness_failed_ = true;
+    cluster_.judge_set().object(
+        properties::kProgress,
+        by.value_or(NodeId{}),
+        std::string(appended_ ? "the recovery of a member" : "an append") +
+            " did not complete after a quorum was healed\n" +
+            properties::to_text(properties::progress_report(cluster_.judge_set().facts())));
+    return false;
   }
 
   std::vector<NodeId> member_ids() const {
@@ -496,8 +499,10 @@ class Run {
       return !silent;
     };
     if (run_until(explained, plan_.liveness_events_max) || !silent || undecided_) return;
-    cluster_.judge_set().progress()->object(
-        *silent, "a membership change makes no progress, and does not report what it waits for");
+    cluster_.judge_set().object(
+        properties::kProgress,
+        *silent,
+        "a membership change makes no progress, and does not report what it waits for");
   }
 
   // Checks that every listener (a replica without a vote) whose faults have ended gets the entries
@@ -531,7 +536,8 @@ class Run {
       heal(all_members());
       if (!starves()) return;
     }
-    cluster_.judge_set().progress()->object(
+    cluster_.judge_set().object(
+        properties::kProgress,
         who,
         "a listener does not get the log: it has everything below " +
             std::to_string(behind->image().first_missing(Position{}).value) + " of " +
@@ -745,6 +751,8 @@ class Run {
     result.points = cluster_.points();
     result.operations = state_machines_ ? state_machines_->calls() : cluster_.operations();
     if (state_machines_) result.calls = state_machines_->call_counts();
+    for (std::string& meter : cluster_.recovery().meters())
+      result.observations.push_back({.name = std::move(meter), .times = 1, .runs = 1});
     result.violations = verdict.violations();
     result.exit_code = verdict.exit_code();
     if (!verdict.clean()) {

@@ -60,7 +60,7 @@ LinkBounds::LinkBounds(JudgeSet& judges, SimulatedLinks links)
       disturbed_until_(Instant() + kStartTime) {}
 
 bool LinkBounds::is_over() const {
-  return has_objected_ || now() >= links_.end;
+  return has_ended_ || now() >= links_.end;
 }
 
 Duration LinkBounds::time_for(std::uint64_t bytes) const {
@@ -72,7 +72,7 @@ void LinkBounds::object(const PropertyInfo& property,
                         std::string text,
                         CheckSite where) {
   if (is_over()) return;
-  has_objected_ = true;
+  has_ended_ = true;
   judges_.object(property, id, std::move(text), where);
 }
 

@@ -58,6 +58,9 @@ class LinkBounds {
 
   bool is_over() const;
 
+  // Call when the world does something that the bounds do not allow for.
+  void end() { has_ended_ = true; }
+
   // The load of the run.  A member's application makes bursts and large appends, and a client makes
   // large calls.
   void on_burst(std::uint64_t entries);
@@ -135,7 +138,7 @@ class LinkBounds {
 
   JudgeSet& judges_;
   const SimulatedLinks links_;
-  bool has_objected_ = false;
+  bool has_ended_ = false;
 
   // The bytes of all entries, and of those since the links were last idle.
   std::uint64_t load_ = 0;

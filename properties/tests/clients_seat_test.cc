@@ -1,4 +1,4 @@
-// Tests the judges to which the simulation reports directly: available, truthful and conflict.
+// Tests the judges to which the simulation reports directly: truthful and conflict.
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -13,31 +13,6 @@ namespace {
 using testing::HasSubstr;
 
 constexpr std::int64_t kBound = 1'000'000'000;
-
-TEST(Available, ObjectsOnlyAfterTheBoundWithoutAnExcuse) {
-  EventScript run;
-  Available& judge = *run.judge_set().available();
-  judge.allow(kBound);
-  judge.look(kBound);
-  judge.excuse(kBound);
-  judge.look(2 * kBound);
-  EXPECT_EQ(run.count("available"), 0u);
-  judge.look(2 * kBound + 1);
-  EXPECT_EQ(run.count("available"), 1u);
-  EXPECT_THAT(run.describe(), HasSubstr("no append was acknowledged for 1000 ms"));
-}
-
-TEST(Available, OnlyAnAcknowledgementCounts) {
-  for (const Outcome outcome : {Outcome::kOk, Outcome::kFailed, Outcome::kUnknown}) {
-    EventScript run;
-    run.judge_set().available()->allow(kBound);
-    run.wait(kBound);
-    run.event(1, EventKind::kAppendCalled, {1, 2, 0, 0});
-    run.event(1, EventKind::kAppendReturned, {1, static_cast<std::uint64_t>(outcome), 1});
-    run.judge_set().available()->look(kBound + kBound / 2);
-    EXPECT_EQ(run.count("available"), outcome == Outcome::kOk ? 0u : 1u);
-  }
-}
 
 TEST(Truthful, EachViewMayBeWrongForAWhile) {
   EventScript run;

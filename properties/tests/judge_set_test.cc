@@ -42,7 +42,7 @@ TEST(Catalog, BeyondTheBudgetOnlyWhatHoldsIsJudged) {
   EXPECT_EQ(
       names,
       (std::set<std::string_view>{"conflict", "exactly_once", "learned_is_chosen", "validity"}));
-  EXPECT_EQ(run.judge_set().progress(), nullptr);
+  EXPECT_EQ(run.judge_set().whole_log(), nullptr);
 }
 
 TEST(NoAbort, AStopWithoutAStorageFault) {

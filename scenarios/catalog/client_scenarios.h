@@ -11,7 +11,7 @@ namespace holdfast::scenarios {
 
 // Generates a plan (the settings, faults and operations of one run) in which clients connect and
 // disconnect.  Faults are few and long, so that there are stable periods.  During those periods the
-// simulator checks that appends succeed (the property `available`) and that status reports are
+// simulator checks that appends succeed (the property `recovery_time`) and that status reports are
 // correct (`truthful`).
 RunPlan draw_clients(std::uint64_t seed, sim::Profile profile);
 

@@ -95,24 +95,7 @@ Fault trouble(const RunPlan& plan, const sim::KeyedRandom& key, Duration at) {
   return fault;
 }
 
-// Returns how long three members are allowed to be without a coordinator, even if no survivor sees
-// its connection to the coordinator end.  A survivor waits for the election timeout, and then for a
-// random pause of up to the same length, both on the slowest clock.  The last heartbeat and the
-// canvass take two round trips.  The election takes five more, and some writes to disk.
-Duration bound_for_three(const RunPlan& plan) {
-  const Duration round_trip = (plan.world.network.delay_base + plan.world.network.delay_spread) * 2;
-  const std::int64_t slowest_per_mille = 999 - plan.world.clock.drift_max_ppm / 1000;
-  return plan.cluster.election_timeout * 2000 / slowest_per_mille + round_trip * 7 + ms(100);
-}
-
 }  // namespace
-
-Duration leaderless_bound(const ClusterOptions& options) {
-  // This longest time without a coordinator covers the election timeout and a member's random wait
-  // after it, on a clock that is slow by a fifth.  It also covers two rounds of pre-votes in which
-  // no candidate gets a quorum, and the election itself.
-  return options.election_timeout * 5 + ms(500);
-}
 
 RunPlan draw_elector_steady(std::uint64_t seed, sim::Profile profile) {
   RunPlan plan = elector_plan("elector_steady", seed, profile, 5);
@@ -120,8 +103,6 @@ RunPlan draw_elector_steady(std::uint64_t seed, sim::Profile profile) {
   plan.world.length = s(100);
   plan.world.network.loss_ppm = 50'000;
   plan.world.network.duplicate_ppm = 50'000;
-  plan.cluster.elections_max = 1;
-  plan.cluster.leaderless_max = leaderless_bound(plan.cluster);
   append_anywhere(plan, ms(350));
   std::uint64_t i = 0;
   for (Duration at = s(5); at < plan.world.length - s(5); at = at + s(3))
@@ -134,7 +115,6 @@ RunPlan draw_elector_partial_partition(std::uint64_t seed, sim::Profile profile)
   const bool five = sim::chance(key.draw(), 500'000);
   RunPlan plan = elector_plan("elector_partial_partition", seed, profile, five ? 5 : 3);
   plan.world.length = s(40);
-  plan.cluster.elections_max = 1;
   append_anywhere(plan, ms(200));
   std::uint64_t i = 0;
   for (Duration at = s(4); at < plan.world.length - s(6); at = at + s(6)) {
@@ -164,12 +144,10 @@ RunPlan draw_elector_failover(std::uint64_t seed, sim::Profile profile) {
   RunPlan plan = elector_plan("elector_failover", seed, profile, three ? 3 : 5);
   plan.cluster.election_timeout = sim::log_uniform(key.at("timeout").draw(), ms(200), s(2));
   plan.cluster.heartbeat_interval = plan.cluster.election_timeout / 10;
-  plan.cluster.leaderless_max = leaderless_bound(plan.cluster);
   if (three) {
     // The round trip is at most 3/10 of the timeout, as 300 ms are of the default timeout.
     const Duration longest = std::min(ms(300), plan.cluster.election_timeout * 3 / 10);
     plan.world.network.delay_base = sim::log_uniform(key.at("delay").draw(), ms(1), longest / 2);
-    plan.cluster.leaderless_max = bound_for_three(plan);
   }
   const Duration life = plan.cluster.election_timeout * 6 + s(1);
   plan.world.length = life * 6;
@@ -196,11 +174,6 @@ RunPlan draw_elector_preference(std::uint64_t seed, sim::Profile profile) {
   const NodeId preferred{static_cast<std::uint8_t>(plan.cluster.preferred)};
   constexpr std::int64_t kFailures = 3;
   plan.world.length = s(15 * (kFailures + 1));
-  // Each crash of the preferred member can cause three elections.  First, any survivor takes over.
-  // Then the member that is second in the order of preference takes over from it.  Finally, the
-  // preferred member returns and takes the role back.
-  plan.cluster.elections_max = 1 + 3 * kFailures;
-  plan.cluster.leaderless_max = leaderless_bound(plan.cluster);
   append_anywhere(plan, ms(50));
   for (std::int64_t i = 1; i <= kFailures; ++i) {
     plan.faults.push_back(

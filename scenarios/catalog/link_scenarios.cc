@@ -36,7 +36,6 @@ class LinkPlan {
     cluster.store = has("store", 50) ? StoreKind::kMemory : StoreKind::kLevelDb;
     cluster.usual_entry_bytes = 64;
     cluster.judges_links = 1;
-    cluster.elections_max = 1;
     cluster.clients = {.on = 1, .requests_max = 8192, .queue_bytes_max = 64 << 20};
     cluster.clients.is_production = 1;
   }
@@ -88,7 +87,6 @@ class LinkPlan {
   // limit on unwritten bytes, so these members drop the later entries.
   void add_overload() {
     plan_.cluster.preferred = 1;
-    ++plan_.cluster.elections_max;
     plan_.cluster.unwritten_bytes_max = 64 << 10;
     at_ = at_ + ms(8000);
     const Duration time = ms(sim::uniform(key_.at("overloaded").draw(), 500, 7000));
@@ -121,7 +119,7 @@ class LinkPlan {
   // The run ends with the operator's commands, which must succeed (cluster/last_commands.h).  They
   // cause elections and traffic that the judges of links do not expect.
   void add_commands() {
-    plan_.cluster.judges_links = plan_.cluster.elections_max = 0;
+    plan_.cluster.judges_links = 0;
     // One of the commands fills the log with entries of the largest size, to test a limit of 1 MiB
     // on the log's size.  So that size is kept small.
     plan_.cluster.entry_bytes_max = 16 << 10;
@@ -136,7 +134,7 @@ class LinkPlan {
   RunPlan finish() {
     plan_.world.quorum = plan_.world.nodes / 2 + 1;
     plan_.world.length = at_;
-    // The judges `available` and `truthful` know nothing of bandwidth, so `timely` sets the bounds.
+    // The judge `truthful` knows nothing of bandwidth.
     plan_.cluster.clients.bound = at_ * 3;
     std::ranges::stable_sort(plan_.faults, {}, &sim::Fault::at);
     std::ranges::stable_sort(plan_.operations, {}, &Operation::at);
@@ -165,7 +163,6 @@ class LinkPlan {
   }
 
   void kill(Duration at) {
-    ++plan_.cluster.elections_max;
     plan_.faults.push_back({.kind = sim::FaultKind::kRestart,
                             .at = at,
                             .duration = ms(3000) + trip() * 10,
@@ -229,7 +226,6 @@ class LinkPlan {
   }
 
   void add_wipe() {
-    ++plan_.cluster.elections_max;
     const auto member = static_cast<unsigned>(sim::below(key_.at("wiped").draw(), 3));
     plan_.faults.push_back({.kind = sim::FaultKind::kWipe,
                             .at = at_,

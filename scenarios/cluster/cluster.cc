@@ -8,7 +8,9 @@
 #include "protocol/model/events.h"
 
 #include "scenarios/cluster/foreign_frames.h"
+#include "scenarios/cluster/link_watch.h"
 #include "scenarios/cluster/member_process.h"
+#include "scenarios/cluster/recovery_watch.h"
 #include "scenarios/cluster/state_machines.h"
 
 namespace holdfast::scenarios {
@@ -113,11 +115,8 @@ Cluster::Cluster(const sim::WorldOptions& world_options,
               .is_newcomer = [this](NodeId id) { return is_newcomer(id); },
               .judges = &judge_set_},
              founders_backup(world_options.seed, options, visitors.guests)),
+      recovery_(std::make_unique<RecoveryWatch>(context(), disks_.damage())),
       world_(world_options, *this, *this) {
-  if (auto* steady = judge_set_.steady()) {
-    steady->allow({.elections_max = static_cast<std::uint64_t>(options.elections_max),
-                   .leaderless_ns_max = options.leaderless_max.ns()});
-  }
   if (auto* feeds = judge_set_.feeds()) {
     // Listeners (replicas without a vote) may come to fetch the log from each other in a cycle.
     // They notice it from the chain of sources that each answer names, which takes one request and
@@ -152,22 +151,23 @@ void Cluster::initialise(NodeId id) {
 }
 
 void Cluster::start_clients() {
-  clients_.emplace(ClusterClients::Host{
-      .world = world_,
-      .options = options_,
-      .judge_set = judge_set_,
-      .notebook = notebook_,
-      .stacks = stacks_,
-      .members = members(),
-      .membership = membership_,
-      .faults = faults_,
-      .restored = setup_.restored(),
-      .node = [this](NodeId id) { return node(id); },
-      .server = [this](NodeId id) { return machines_.running(id).server; },
-      .was_damaged = [this](NodeId id) { return disks_.damage().was_damaged(id); },
-      .coordinators = [this] { return with_role(sim::Role::kCoordinator); },
-      .has_service = state_machines_ != nullptr});
+  clients_.emplace(
+      ClusterClients::Host{.world = world_,
+                           .options = options_,
+                           .judge_set = judge_set_,
+                           .notebook = notebook_,
+                           .stacks = stacks_,
+                           .members = members(),
+                           .membership = membership_,
+                           .faults = faults_,
+                           .restored = setup_.restored(),
+                           .node = [this](NodeId id) { return node(id); },
+                           .server = [this](NodeId id) { return machines_.running(id).server; },
+                           .reachable_for = [this] { return recovery_->reachable_for(); },
+                           .coordinators = [this] { return with_role(sim::Role::kCoordinator); },
+                           .has_service = state_machines_ != nullptr});
   setup_.follow(*clients_);
+  if (state_machines_ == nullptr) recovery_->expect_appends();
 }
 
 // --- The implementation of sim::NodeFactory.
@@ -188,6 +188,10 @@ std::unique_ptr<Process> Cluster::boot(NodeId id, const Ports& ports, Files& fil
   if (disks_.copies().is_suspect(id))
     excuse_.give("a member restarted from an old disk copy, running an earlier release");
   return rollout_->boot_earlier(*this, setup_.for_earlier_release(id, files), ports);
+}
+
+void Cluster::check_state(NodeId id) {
+  if (const MemberProcess* const member = machines_.running(id).process) member->check_state();
 }
 
 void Cluster::power_failed(NodeId id) {
@@ -371,6 +375,7 @@ void Cluster::on_event(const sim::TraceEvent& event) {
   if (state_machines_ != nullptr) state_machines_->on_event(event);
   if (LinkWatch* const watch = link_watch()) watch->on_event(event);
   if (!excuse_.is_given()) show_to_judges(event);
+  recovery_->on_event(event);
 }
 
 void Cluster::note_status(const sim::TraceEvent& event) {
@@ -423,6 +428,7 @@ void Cluster::on_life(const sim::LifeNote& note) {
   if (state_machines_ != nullptr) state_machines_->on_life(note);
   if (clients_) clients_->on_life(note);
   faults_.on_life(note);
+  recovery_->disturb();
   switch (note.moment) {
     case sim::LifeMoment::kBooted:
       judge_set_.on_boot(note.node);
@@ -446,6 +452,7 @@ void Cluster::on_fault(const sim::FaultNote& note) {
   if (state_machines_ != nullptr) state_machines_->on_fault(note);
   if (clients_) clients_->on_fault(note);
   faults_.on_fault(note);
+  if (note.moment <= sim::FaultMoment::kEnded) recovery_->disturb();
   if (note.fault.kind == sim::FaultKind::kDiskFull && options_.clients.on == 0) tell_of_space(note);
   if (note.fault.kind != sim::FaultKind::kPhase || note.moment != sim::FaultMoment::kBegan) return;
   // A fault of the kind kPhase freezes links and starts a client operation, which is done here.
@@ -475,6 +482,7 @@ void Cluster::on_heal(Instant at, sim::NodeSet core) {
   if (rollout_ != nullptr)
     world_.at(at, [this, core] { RolloutOperator(*this, *rollout_, options_).complete(core); });
   faults_.on_heal(at, core);
+  recovery_->disturb();
   judge_set_.on_heal(machines_.members_among(core));
 }
 

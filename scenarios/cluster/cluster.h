@@ -40,6 +40,7 @@
 
 namespace holdfast::scenarios {
 
+class RecoveryWatch;
 class StateMachines;
 
 // Optional participants of a run, besides the members that run the current code and their
@@ -69,6 +70,8 @@ class Cluster final : private sim::NodeFactory, private sim::Observer {
   properties::JudgeSet& judge_set() { return judge_set_; }
 
   const properties::JudgeSet& judge_set() const { return judge_set_; }
+
+  RecoveryWatch& recovery() { return *recovery_; }
 
   const PointCounts& points() const { return points_; }
 
@@ -138,6 +141,7 @@ class Cluster final : private sim::NodeFactory, private sim::Observer {
  private:
   std::unique_ptr<Process> boot(NodeId id, const Ports& ports, Files& files) override;
   void power_failed(NodeId id) override;
+  void check_state(NodeId id) override;
   void wiped(NodeId id) override;
   std::vector<NodeId> with_role(sim::Role role) override;
   bool may_wipe(NodeId id) override;
@@ -187,6 +191,7 @@ class Cluster final : private sim::NodeFactory, private sim::Observer {
   Excuse excuse_;
   ClusterDisks disks_;
   MemberSetup setup_;
+  const std::unique_ptr<RecoveryWatch> recovery_;
   // Present in runs with clients.
   std::optional<ClusterClients> clients_;
   // Declared last, so that it is destroyed first: that ends the processes, which still use the

@@ -12,6 +12,7 @@
 #include "protocol/server/follow_members.h"
 
 #include "scenarios/cluster/client_pool.h"
+#include "scenarios/cluster/link_watch.h"
 #include "scenarios/cluster/sim_server.h"
 
 namespace holdfast::scenarios {
@@ -92,25 +93,20 @@ ClusterClients::ClusterClients(Host host)
     : host_(std::move(host)),
       world_(host_.world),
       judge_set_(host_.judge_set) {
-  if (judge_set_.available() != nullptr && !host_.has_service) {
+  if (judge_set_.truthful() != nullptr && !host_.has_service) {
     conditions_.emplace(
-        judge_set_,
         host_.options.clients.bound,
-        Conditions::Host{.members = host_.members,
-                         .clients = machine(),
-                         .membership = host_.membership,
+        Conditions::Host{.world = world_,
+                         .faults = host_.faults,
+                         .truthful = *judge_set_.truthful(),
+                         .members = host_.members,
                          .node = host_.node,
-                         .was_damaged = host_.was_damaged,
-                         .finds_name_of =
-                             [this](NodeId id) {
-                               return !addresses_.is_renumbered(id) &&
-                                      client_pool_->finds_name_of(id);
-                             },
                          .age_limit = host_.options.election_timeout * 5 +
                                       feed_hold(host_.options) * (host_.options.newcomers + 1)});
   }
   if (host_.options.judges_links != 0)
-    link_watch_.emplace(LinkWatch::Host{world_, host_.options, judge_set_, host_.node});
+    link_watch_ =
+        std::make_unique<LinkWatch>(LinkWatch::Host{world_, host_.options, judge_set_, host_.node});
   if (judge_set_.times() != nullptr) judge_set_.times()->watch();
   if (host_.restored != nullptr && judge_set_.settings() != nullptr) {
     MemberList list{.retention = promised_retention(host_.restored->range)};
@@ -135,19 +131,21 @@ ClusterClients::ClusterClients(Host host)
   for_each_node(sim::NodeSet::first(static_cast<int>(settings.wrong_clocks)), [&](NodeId id) {
     world_.at(Instant() + settings.clocks_wrong_from, [this, id] {
       host_.faults.add(id, world_.now());
-      if (conditions_) conditions_->disturb(world_.now());
+      if (conditions_) conditions_->disturb();
     });
   });
   world_.at(Instant(), [this] { watch(); });
 }
 
+ClusterClients::~ClusterClients() = default;
+
 void ClusterClients::on_life(const sim::LifeNote& note) {
-  if (conditions_) conditions_->disturb(note.at);
+  if (conditions_) conditions_->disturb();
   if (link_watch_) link_watch_->on_life(note);
 }
 
 void ClusterClients::on_fault(const sim::FaultNote& note) {
-  if (conditions_) conditions_->on_fault(note);
+  if (conditions_ && note.moment <= sim::FaultMoment::kEnded) conditions_->disturb();
   if (link_watch_) link_watch_->on_fault(note);
 }
 
@@ -295,7 +293,7 @@ void ClusterClients::check_links(const Node& node) {
 // True if damage has destroyed a member's entry that no other member has.  In addition, all members
 // must be voters, no member may coordinate, and no fault may have begun or ended for a long time.
 bool ClusterClients::is_entry_lost_everywhere() const {
-  if (host_.options.repairs == 0 || !conditions_ || !conditions_->overdue(world_.now()) ||
+  if (host_.options.repairs == 0 || !conditions_ || !conditions_->overdue() ||
       !host_.coordinators().empty())
     return false;
   std::vector<const LogImage*> images;
@@ -344,10 +342,8 @@ void ClusterClients::watch() {
     return;
   }
   if (conditions_) {
-    conditions_->note_acknowledged(world_.now(), host_.notebook.last_acknowledged());
-    conditions_->look(world_);
+    conditions_->look(host_.notebook.last_acknowledged());
     for_each_node(sim::NodeSet::first(host_.members), [&](NodeId id) {
-      if (is_mute(id)) conditions_->disturb(world_.now());
       if (const Node* const node = host_.node(id)) check_links(*node);
     });
     if (!has_asked_about_loss_ && is_entry_lost_everywhere()) ask_about_lost_entries();
@@ -368,8 +364,8 @@ std::unique_ptr<Process> ClusterClients::boot(const Ports& ports, std::uint64_t 
       const SimServer& server = *host_.server(id);
       return acknowledged ? server.is_ready_but_for_silent_disk() : server.is_ready();
     };
-    conditions_->probed(
-        world_,
+    judge_set_.truthful()->look(
+        world_.now().ns(),
         {.acknowledged = acknowledged,
          .status_says_yes = status_says_yes,
          .coordinator_is_ready = std::ranges::any_of(host_.coordinators(), is_ready)});
@@ -390,12 +386,8 @@ std::unique_ptr<Process> ClusterClients::boot(const Ports& ports, std::uint64_t 
           .life = boot,
           .addresses = addresses_,
           .probed = probed,
-          .overdue =
-              [this] { return conditions_ ? conditions_->overdue(world_.now()) : std::nullopt; },
-          .reachable_for =
-              [this] {
-                return conditions_ ? conditions_->reachable_for(world_.now()) : Duration();
-              },
+          .overdue = [this] { return conditions_ ? conditions_->overdue() : std::nullopt; },
+          .reachable_for = [this] { return conditions_ ? host_.reachable_for() : Duration(); },
           .has_service = host_.has_service,
           .tuning = tuning()});
   client_pool_ = client_pool.get();
@@ -581,8 +573,7 @@ void ClusterClients::check_has_roles(NodeId member, const protocol_client::Respo
 }
 
 void ClusterClients::check_freshness(const Node& node, const protocol_client::Response& response) {
-  const std::optional<Position> overdue =
-      conditions_ ? conditions_->overdue(world_.now()) : std::nullopt;
+  const std::optional<Position> overdue = conditions_ ? conditions_->overdue() : std::nullopt;
   if (!overdue) return;
   const NodeId id = node.options().self;
   const auto* const status = std::get_if<protocol_client::MemberStatus>(&response.body);

@@ -26,7 +26,6 @@
 #include "scenarios/cluster/addresses.h"
 #include "scenarios/cluster/application.h"
 #include "scenarios/cluster/conditions.h"
-#include "scenarios/cluster/link_watch.h"
 #include "scenarios/cluster/machines/fault_history.h"
 #include "scenarios/cluster/machines/membership_tracker.h"
 #include "scenarios/plan/cluster_options.h"
@@ -36,6 +35,7 @@ namespace holdfast::scenarios {
 
 class ClientCalls;
 class ClientPool;
+class LinkWatch;
 class SimServer;
 class SimServerPorts;
 struct LastFailure;
@@ -64,8 +64,8 @@ class ClusterClients {
     // These two return the node and the server of a member, or null while that member is down.
     std::function<const Node*(NodeId)> node;
     std::function<SimServer*(NodeId)> server;
-    // Returns true if a fault has damaged that member's disk.
-    std::function<bool(NodeId)> was_damaged;
+    // Returns for how long the clients have reached a sound quorum and its coordinator.
+    std::function<Duration()> reachable_for;
     // Returns the members that currently act as coordinators (leaders).
     std::function<std::vector<NodeId>()> coordinators;
     // True if the members run a user's service, and so take no appends.
@@ -74,6 +74,7 @@ class ClusterClients {
 
   // Must be called before any machine of the world boots.
   explicit ClusterClients(Host host);
+  ~ClusterClients();
 
   ClusterClients(const ClusterClients&) = delete;
   ClusterClients& operator=(const ClusterClients&) = delete;
@@ -110,7 +111,7 @@ class ClusterClients {
   const AddressBook& addresses() const { return addresses_; }
 
   // Null unless the setting judge.links is on.
-  LinkWatch* link_watch() { return link_watch_ ? &*link_watch_ : nullptr; }
+  LinkWatch* link_watch() { return link_watch_.get(); }
 
   // Starts the calls and commands that must succeed once all machines are healed (last_commands.h),
   // and passes their result to `done`.  Requires: the clients' machine is up and not paused.
@@ -185,10 +186,10 @@ class ClusterClients {
   std::vector<ListedMember> listed_;
   std::uint64_t version_ = 0;
   Instant listed_at_;
-  // Decides when the cluster must be available.  Present only in runs whose faults stay within what
+  // Decides when reports must be right.  Present only in runs whose faults stay within what
   // the protocol promises to survive (sim::Profile::kDefault), and only until the faults end.
   std::optional<Conditions> conditions_;
-  std::optional<LinkWatch> link_watch_;
+  std::unique_ptr<LinkWatch> link_watch_;
 };
 
 }  // namespace holdfast::scenarios

@@ -88,8 +88,10 @@ void LinkWatch::on_life(const sim::LifeNote& note) {
 }
 
 void LinkWatch::on_fault(const sim::FaultNote& note) {
-  if (note.fault.kind == sim::FaultKind::kDiskStall && note.moment == sim::FaultMoment::kBegan)
-    bounds_.on_disk_stalled(note.fault.duration);
+  if (note.moment != sim::FaultMoment::kBegan) return;
+  const sim::FaultKind kind = note.fault.kind;
+  if (kind == sim::FaultKind::kDiskStall) return bounds_.on_disk_stalled(note.fault.duration);
+  if (kind != sim::FaultKind::kRestart && kind != sim::FaultKind::kWipe) bounds_.end();
 }
 
 void LinkWatch::on_sent(NodeId from, NodeId to, const Frame& frame, FrameLabel label) {

@@ -206,12 +206,8 @@ void visit_options(Options& o, Visit&& visit) {
         o.stand_in_at);
   visit_members(o, visit);
   visit(count("log.preferred", 0, 7, "the member that should coordinate; 0: any"), o.preferred);
-  visit(
-      count(
-          "judge.elections_max", 0, 1'000'000, "maximum number of elections in a run; 0: no limit"),
-      o.elections_max);
-  visit(time("judge.leaderless_max", 0, "longest allowed time without a coordinator; 0: no limit"),
-        o.leaderless_max);
+  visit(count("judge.recovery_percent", 1, 100'000, "share of its bound that a recovery may take"),
+        o.recovery_percent);
   visit(count("judge.disks", 0, 1, "1: check the limits on queued disk writes and on disk usage"),
         o.judges_disks);
   visit(count("judge.conflicts", 0, 1, "1: different learned values must be noticed"),

@@ -133,10 +133,9 @@ struct ClusterOptions : NodeOptions {
   // means no preference.
   std::int64_t preferred = 0;
 
-  // The limits that the simulator checks as the property `steady` (properties/liveness/steady.h):
-  // the number of elections, and the time without a coordinator.  0 means no limit.
-  std::int64_t elections_max = 0;
-  Duration leaderless_max;
+  // The judge `recovery_time` objects at this share of its bounds.  A low value finds the seeds
+  // that come closest to them.
+  std::int64_t recovery_percent = 100;
 
   // If 1, the simulator reports a violation when a member has too much data in memory waiting to be
   // written, or uses too much disk space.  Do not use this in runs with short resend intervals.  A

@@ -165,6 +165,8 @@ class ScenarioLines {
       return "";
     }
     if (key.starts_with(kTrail)) return take_trail(key, value);
+    // The files of earlier releases have these two settings, which no judge needs any more.
+    if (key == "judge.elections_max" || key == "judge.leaderless_max") return "";
     const std::string problem = set_option(plan_.cluster, key, value);
     return problem.empty() ? "" : "scenario '" + key + "': " + problem;
   }

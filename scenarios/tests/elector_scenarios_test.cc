@@ -1,6 +1,5 @@
 // Runs the scenarios of the elector, the part of a member that decides when to start an election.
-// It also checks that the property `steady` (no needless elections) can fail, and prints how long a
-// cluster is without a coordinator after a crash.
+// It also prints how long a cluster is without a coordinator after a crash.
 
 #include "scenarios/catalog/elector_scenarios.h"
 
@@ -24,19 +23,6 @@ using sim::FaultKind;
 using sim::Profile;
 using sim::Role;
 
-bool objects(const RunResult& result) {
-  return std::any_of(result.violations.begin(), result.violations.end(), [](const auto& v) {
-    return v.property == "steady";
-  });
-}
-
-// Returns the first violation of any property other than `steady`, or "".
-std::string others(const RunResult& result) {
-  for (const auto& violation : result.violations)
-    if (violation.property != "steady") return violation.describe();
-  return "";
-}
-
 class Watcher : public sim::Observer {
  public:
   void on_event(const sim::TraceEvent&) override {}
@@ -49,22 +35,6 @@ class Watcher : public sim::Observer {
 
   void on_heal(Instant, sim::NodeSet) override {}
 };
-
-TEST(ElectorScenarios, APauseLongerThanTheTimeoutIsAnElectionAndIsObjectedTo) {
-  StackPool stacks;
-  RunPlan plan = draw_elector_steady(1, Profile::kDefault);
-  plan.world.length = Duration::seconds(20);
-  const RunResult quiet = run(plan, stacks);
-  EXPECT_EQ(quiet.outcome, RunOutcome::kPassed);
-  plan.faults.push_back({.kind = FaultKind::kPause,
-                         .at = Duration::seconds(10),
-                         .duration = plan.cluster.election_timeout * 4,
-                         .target = Role::kCoordinator});
-  const RunResult churned = run(plan, stacks);
-  EXPECT_TRUE(objects(churned));
-  EXPECT_EQ(others(churned), "");
-  EXPECT_EQ(churned.exit_code, 11);
-}
 
 // Counts canvasses (requests for support before an election), attempts at elections and won
 // elections, until the simulator ends the faults for a quorum of the members.
@@ -113,25 +83,6 @@ TEST(ElectorScenarios, InAThousandSecondsNobodyIsElectedButTheFirst) {
               << " first elections, " << runs - kSeeds << " more; " << canvasses << " canvasses\n";
     EXPECT_EQ(runs, kSeeds);
   }
-}
-
-// A member normally asks the others for support (a canvass) before it starts an election.  The
-// forced elections imitate members that skip this, and start one as soon as they are cut off.
-TEST(ElectorScenarios, RunningWithoutACanvassIsChurnAndIsObjectedTo) {
-  StackPool stacks;
-  RunPlan plan = draw_elector_partial_partition(1, Profile::kDefault);
-  EXPECT_EQ(run(plan, stacks).outcome, RunOutcome::kPassed);
-  for (const std::uint8_t node : {1, 2, 3}) {
-    for (std::int64_t at = 5; at < 35; at += 6) {
-      plan.operations.push_back({.at = Duration::seconds(at),
-                                 .node = NodeId{node},
-                                 .kind = OperationKind::kElect,
-                                 .arg = 1});
-    }
-  }
-  const RunResult churned = run(plan, stacks);
-  EXPECT_TRUE(objects(churned));
-  EXPECT_EQ(others(churned), "");
 }
 
 TEST(ElectorScenarios, ThePreferredMemberIsHandedTheLogAfterEachOfItsFailures) {
@@ -204,7 +155,6 @@ RunPlan failover(std::uint64_t seed, Duration timeout) {
       std::min(plan.world.network.delay_base, Duration::milliseconds(2));
   plan.cluster.election_timeout = timeout;
   plan.cluster.heartbeat_interval = timeout / 10;
-  plan.cluster.leaderless_max = leaderless_bound(plan.cluster);
   for (std::size_t i = 0; i < plan.faults.size(); ++i) {
     plan.faults[i].kind = FaultKind::kCrashLost;
     plan.faults[i].at = apart * static_cast<std::int64_t>(i + 1) +
@@ -241,7 +191,7 @@ TEST(ElectorScenarios, AfterACrashAppendsGoOnWithinAFewTimeouts) {
     std::cout << "election_timeout " << timeout_ms << " ms: " << times.size()
               << " crashes, next append after " << times[times.size() / 2].ns() / 1'000'000
               << " ms (median), " << times.back().ns() / 1'000'000 << " ms (longest)\n";
-    EXPECT_LE(times.back(), leaderless_bound(plan.cluster));
+    EXPECT_LE(times.back(), plan.cluster.election_timeout * 5 + Duration::milliseconds(500));
   }
 }
 

@@ -405,7 +405,7 @@ constexpr Guarantee kGuarantees[] = {
      .mutant = "readers_take_every_place"},
     {.statement = "A coordinator whose disk is nearly full hands over to a member with space.",
      .page = "docs/operate/disasters.md#a-disk-is-full",
-     .judge = "available",
+     .judge = "recovery_time",
      .mutant = "low_coordinator_stays"},
     {.statement = "A member with an older copy of its directory recovers before it votes, if "
                   "another member remembers a later state.",

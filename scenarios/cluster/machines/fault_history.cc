@@ -1,6 +1,7 @@
 #include "scenarios/cluster/machines/fault_history.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 namespace holdfast::scenarios {
@@ -10,7 +11,37 @@ bool reaches_into(std::optional<Instant> until, Instant now, Duration span) {
   return until && (*until >= now || now - *until <= span);
 }
 
+// Returns true for the faults that make something slow or unreliable, without cutting it off.
+bool degrades(sim::FaultKind kind) {
+  using enum sim::FaultKind;
+  constexpr std::array kKinds{kClog,
+                              kLoss,
+                              kCorrupt,
+                              kSlow,
+                              kDrift,
+                              kDiskSlow,
+                              kOpenError,
+                              kReadError,
+                              kWriteError,
+                              kSyncError,
+                              kDirectoryError,
+                              kBadSector};
+  return std::ranges::count(kKinds, kind) != 0;
+}
+
+// Returns the longest time by which the fault delays a frame or a step.
+Duration delay_by(const sim::Fault& fault) {
+  if (fault.kind == sim::FaultKind::kClog) return fault.duration / 100 * fault.arg;
+  return fault.kind == sim::FaultKind::kSlow ? Duration::nanoseconds(fault.arg) : Duration();
+}
+
 }  // namespace
+
+template <typename Change>
+void FaultHistory::update(NodeId machine, Change change) {
+  for (unsigned i = 0; i < machines_.size(); ++i)
+    if (machine == NodeId{} || machine == sim::node_at(i)) change(machines_[i]);
+}
 
 void FaultHistory::on_fault(const sim::FaultNote& note) {
   using enum sim::FaultClass;
@@ -22,7 +53,15 @@ void FaultHistory::on_fault(const sim::FaultNote& note) {
   if (note.moment != sim::FaultMoment::kBegan || is_crash) return;
   // A fault of the kind kBridge splits the other machines into two sides that both reach
   // `note.node`, but not each other.  So it is recorded for all machines, which the id 0 means.
-  add(kind == sim::FaultKind::kBridge ? NodeId{} : note.node, note.at + note.fault.duration);
+  const Instant until = note.at + note.fault.duration;
+  update(kind == sim::FaultKind::kBridge ? NodeId{} : note.node, [&](Machine& machine) {
+    machine.fault_until = std::max(machine.fault_until, std::optional(until));
+    if (kind == sim::FaultKind::kDiskFull || kind == sim::FaultKind::kDiskStall)
+      machine.stuck_until = std::max(machine.stuck_until, until);
+    if (!degrades(kind)) return;
+    machine.longest_delay = std::max(machine.longest_delay, delay_by(note.fault));
+    machine.degraded_until = std::max(machine.degraded_until, until + delay_by(note.fault));
+  });
 }
 
 void FaultHistory::on_life(const sim::LifeNote& note) {
@@ -39,14 +78,42 @@ void FaultHistory::on_heal(Instant at, sim::NodeSet healed) {
   const bool are_all_healed = std::cmp_equal(healed.size(), machines_.size());
   for (Machine& machine : machines_)
     if (machine.fault_until >= at) machine.fault_until = are_all_healed ? at : Instant::never();
+  // A degraded link may lead to any machine that is not healed.
+  const bool has_degraded = !degraded(at).empty();
+  for (unsigned i = 0; i < machines_.size(); ++i) {
+    Machine& machine = machines_[i];
+    if (healed.contains(sim::node_at(i))) {
+      machine.degraded_until = std::min(machine.degraded_until, at + machine.longest_delay);
+      machine.stuck_until = Instant();
+    } else {
+      if (has_degraded) machine.degraded_until = Instant::never();
+      if (machine.stuck_until >= at) machine.stuck_until = Instant::never();
+    }
+  }
+  healed_ = healed;
 }
 
 void FaultHistory::add(NodeId machine, Instant until) {
+  update(machine, [&](Machine& each) {
+    each.fault_until = std::max(each.fault_until, std::optional(until));
+    each.unhealable_until = std::max(each.unhealable_until, until);
+  });
+}
+
+sim::NodeSet FaultHistory::degraded(Instant now) const {
+  sim::NodeSet found;
   for (unsigned i = 0; i < machines_.size(); ++i) {
-    std::optional<Instant>& known = machines_[i].fault_until;
-    if (machine == NodeId{} || machine == sim::node_at(i))
-      known = std::max(known, std::optional(until));
+    if (now < std::max(machines_[i].degraded_until, machines_[i].unhealable_until))
+      found = found | sim::NodeSet::of(sim::node_at(i));
   }
+  return found;
+}
+
+sim::NodeSet FaultHistory::with_stuck_disk(Instant now) const {
+  sim::NodeSet found;
+  for (unsigned i = 0; i < machines_.size(); ++i)
+    if (now < machines_[i].stuck_until) found = found | sim::NodeSet::of(sim::node_at(i));
+  return found;
 }
 
 bool FaultHistory::had_fault(NodeId machine, Instant now, Duration span) const {

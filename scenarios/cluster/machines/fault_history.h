@@ -18,8 +18,17 @@ class FaultHistory {
   void on_life(const sim::LifeNote& note);
   void on_heal(Instant at, sim::NodeSet healed);
 
-  // Records a fault that the world does not know of.  The id 0 means all machines.
+  // Records a fault that the world does not know of.  It degrades the machine.  The id 0 means all
+  // machines.
   void add(NodeId machine, Instant until);
+
+  // Returns the machines that a fault makes slow or unreliable now, without cutting them off.
+  sim::NodeSet degraded(Instant now) const;
+
+  // Returns the machines whose disks are full or stalled now.
+  sim::NodeSet with_stuck_disk(Instant now) const;
+
+  sim::NodeSet healed() const { return healed_; }
 
   // True if a fault of its links, clock, disk or speed has affected the machine in the last `span`
   // before `now`.
@@ -32,9 +41,18 @@ class FaultHistory {
   struct Machine {
     std::optional<Instant> fault_until;
     std::optional<Instant> down_until;
+    Instant degraded_until;
+    Instant stuck_until;
+    // Healing does not end the faults of add(), and frames that are already delayed stay so.
+    Instant unhealable_until;
+    Duration longest_delay;
   };
 
+  template <typename Change>
+  void update(NodeId machine, Change change);
+
   std::vector<Machine> machines_;
+  sim::NodeSet healed_;
 };
 
 }  // namespace holdfast::scenarios

@@ -325,7 +325,7 @@ class TraceJudges {
 
   // Returns whether a property can be checked on the traces of real members.  `no_holes` and
   // `refusals` cannot, because reads are recorded by clients, which have no copy of the log.
-  // `progress` and `steady` need to know when faults end and how often the coordinator may change.
+  // `progress` and `steady` need to know which faults are in force.
   static bool applies(std::string_view property) {
     return property != "no_holes" && property != "refusals" && property != "progress" &&
            property != "steady";

@@ -63,7 +63,7 @@ constexpr std::pair<std::string_view, std::string_view> kKeepers[] = {
     {"progress", "elect elector coordinator catch-up fill recovery"},
     {"steady", "elector coordinator"},
     {"bounded", "replica learner storage"},
-    {"available", "elector coordinator"},
+    {"recovery_time", "elector coordinator"},
     {"truthful", "elector"},
     {"conflict", "learner"},
     {"times", "coordinator elect"},

@@ -1,0 +1,375 @@
+#include "scenarios/cluster/recovery_watch.h"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "protocol/link/mesh.h"
+#include "protocol/model/events.h"
+
+#include "sim/plan/text.h"
+
+#include "properties/liveness/recovery_time.h"
+
+namespace holdfast::scenarios {
+namespace {
+
+constexpr Duration kSurveyInterval = Duration::milliseconds(50);
+// Smaller entries count only by their number.
+constexpr std::size_t kLargeBytes = 4 << 10;
+// Links that lose or damage more of their frames than this allow no bound.
+constexpr std::int64_t kHarmedPpmMax = 50'000;
+
+// In the order of RecoveryWatch::Ailment.
+constexpr std::array kAilmentTexts{"a machine is not ready",
+                                   "no member seeks election",
+                                   "there is no coordinator",
+                                   "a write is not decided",
+                                   "no append of a client is acknowledged",
+                                   "a member lags",
+                                   "a listener lags",
+                                   "a member does not vote",
+                                   "a change of the members neither ends nor says why"};
+
+Position learned_end(const Node& node) {
+  return node.image().first_missing(Position{});
+}
+
+std::size_t size_of_entry(const Action* record) {
+  return record != nullptr && record->value && record->value->bytes ? record->value->bytes->size()
+                                                                    : 0;
+}
+
+}  // namespace
+
+void RecoveryWatch::disturb() {
+  episodes_.clear();
+  leader_.reset();
+  next_look_ = Instant();
+}
+
+void RecoveryWatch::on_event(const sim::TraceEvent& event) {
+  const Node* const member = context_.machines.node(event.node);
+  const EventKind kind = event.kind;
+  if (kind == EventKind::kLearned && member != nullptr) {
+    const Position position{*event.words.begin()};
+    const std::size_t size = size_of_entry(member->image().find(position));
+    if (size >= kLargeBytes) large_[position] = size;
+  } else if (kind == EventKind::kAppendReturned) {
+    if (static_cast<Outcome>(event.words.begin()[1]) == Outcome::kOk)
+      episodes_.erase({Ailment::kNoAppend, NodeId{}});
+  } else if (kind == EventKind::kCanvassing || kind == EventKind::kElecting) {
+    episodes_.erase({Ailment::kNoCandidate, NodeId{}});
+  } else if (kind == EventKind::kMembersChanged || kind == EventKind::kElectCalled) {
+    unsteady_at_ = event.at;
+  } else if (kind == EventKind::kSteppedDown && leader_ == event.node) {
+    const auto reason = static_cast<Failure>(event.words.begin()[1]);
+    const Duration calm = event.at - std::exchange(unsteady_at_, event.at);
+    if (reason == Failure::kHandedOver || calm <= bound_of(Ailment::kNoCoordinator, {}, {}) ||
+        context_.excuse.is_given())
+      return;
+    context_.judges.object(properties::kSteady,
+                           event.node,
+                           "this coordinator steps down, although it has had a sound quorum for " +
+                               sim::format_duration(calm));
+  }
+}
+
+// --- What the world allows.
+
+void RecoveryWatch::survey() {
+  sim::World& world = context_.world;
+  const sim::NodeSet broken =
+      context_.faults.degraded(world.now()) | context_.faults.with_stuck_disk(world.now());
+  sim::NodeSet running;
+  sim::NodeSet voters;
+  for (const NodeId id : context_.machines.members()) {
+    if (!context_.can_step(id)) continue;
+    running = running | sim::NodeSet::of(id);
+    if (node(id).is_ready() && context_.membership.voting().contains(id))
+      voters = voters | sim::NodeSet::of(id);
+  }
+  auto lists = context_.membership.lists_in_use();
+  if (sound_ != running - broken || voters_ != voters - broken || lists_.empty() ||
+      lists_.front().members != lists.front().members)
+    episodes_.clear();
+  lists_ = std::move(lists);
+  running_ = running;
+  sound_ = running - broken;
+  voters_ = voters - broken;
+  leader_.reset();
+  for_each_node(running_, [&](NodeId id) {
+    if (!node(id).coordinating()) return;
+    const MembershipTracker::List& list = lists_.front();
+    if (linked_to(id, running_ & list.members).size() >= list.quorum) leader_ = id;
+  });
+}
+
+// The result includes `id`, if that is among `others`.
+sim::NodeSet RecoveryWatch::linked_to(NodeId id, sim::NodeSet others) const {
+  sim::NodeSet linked;
+  for_each_node(others, [&](NodeId other) {
+    if (other == id || context_.world.linked(id, other)) linked = linked | sim::NodeSet::of(other);
+  });
+  return linked;
+}
+
+// Returns true if damage has taken an entry from one of `members`, and none of them has learned it.
+// That member does not vote there (I21), so these members may be unable to fill the position.
+bool RecoveryWatch::lack_lost_entry(sim::NodeSet members) const {
+  bool lack = false;
+  for_each_node(members, [&](NodeId id) {
+    if (!damage_.was_damaged(id)) return;
+    const LogImage& image = node(id).image();
+    const std::optional<Position> last = image.lost().last();
+    for (Position p = learned_end(node(id)); last && p <= *last; p = p.next()) {
+      bool is_lacked = image.lost().contains(p);
+      for_each_node(members, [&](NodeId other) { is_lacked &= node(other).image().missing(p); });
+      lack |= is_lacked;
+    }
+  });
+  return lack;
+}
+
+// Returns true if some of `members` have links to each other and to `with`, have the entries that
+// they have lost among them, and form a quorum of every member list that is in use.
+bool RecoveryWatch::has_quorum(sim::NodeSet members, std::optional<NodeId> with) const {
+  if (with) members = linked_to(*with, members);
+  for (const MembershipTracker::List& list : lists_)
+    if ((members & list.members).size() < list.quorum) return false;
+  // Of two members without a link, at least one must be left out.
+  std::optional<std::pair<NodeId, sim::NodeSet>> cut;
+  for_each_node(members, [&](NodeId id) {
+    if (const sim::NodeSet linked = linked_to(id, members); linked != members) cut = {id, linked};
+  });
+  if (!cut) return !lack_lost_entry(members);
+  return has_quorum(cut->second) || has_quorum(members - sim::NodeSet::of(cut->first));
+}
+
+// Returns true if links and disks still have the delays and losses that strike by chance.
+bool RecoveryWatch::has_noise() const {
+  return !(running_ - context_.faults.healed()).empty();
+}
+
+// --- The ailments.
+
+void RecoveryWatch::look() {
+  const sim::World& world = context_.world;
+  const Instant now = world.now();
+  next_look_ = now + kSurveyInterval;
+  survey();
+  const sim::NetworkOptions& network = world.options().network;
+  bool is_hindered = context_.excuse.is_given() || !context_.has_default_profile() ||
+                     (has_noise() && network.loss_ppm + network.corrupt_ppm > kHarmedPpmMax);
+  const sim::NodeSet degraded = context_.faults.degraded(now);
+  for (const NodeId id : context_.machines.members()) {
+    // A machine that is slow rather than gone holds up all others while it leads.  So may one with
+    // an earlier release.
+    const properties::ReplicaView& view = context_.judges.facts().replica(id);
+    is_hindered |= degraded.contains(id) && (view.elected || view.electing);
+    is_hindered |= world.up(id) && context_.machines.node(id) == nullptr;
+  }
+  const bool is_led = !is_hindered && leader_ && sound_.contains(*leader_) &&
+                      voters_.contains(*leader_) && has_quorum(voters_, leader_);
+  const bool elects = context_.options.elections == Elections::kByElector;
+  const bool is_noisy =
+      has_noise() && network.loss_ppm + network.corrupt_ppm + network.tail_ppm > 0;
+  if (!is_led || !elects || is_noisy) unsteady_at_ = now;
+  if (is_hindered) {
+    unreachable_at_ = now;
+    return episodes_.clear();
+  }
+  if (elects && !leader_ && has_quorum(voters_)) {
+    suffer(Ailment::kNoCoordinator, NodeId{});
+    bool has_candidate = false;
+    for_each_node(running_, [&](NodeId id) {
+      const properties::ReplicaView& view = context_.judges.facts().replica(id);
+      has_candidate |= view.electing || view.elected;
+    });
+    if (!has_candidate) suffer(Ailment::kNoCandidate, NodeId{});
+  }
+  if (context_.options.clients.on != 0) look_at_clients();
+  if (is_led) look_at_leader(*leader_);
+  for_each_node(sound_, [&](NodeId id) { look_at_machine(id); });
+  std::erase_if(episodes_, [&](const auto& each) { return each.second.seen != now; });
+}
+
+void RecoveryWatch::look_at_clients() {
+  const sim::World& world = context_.world;
+  const NodeId clients = context_.judges.facts().members().clients;
+  bool is_reached = world.up(clients) && !world.paused(clients) &&
+                    context_.faults.degraded(world.now()).empty() && has_quorum(voters_, clients);
+  for_each_node(running_, [&](NodeId id) {
+    if (node(id).coordinating() && !world.linked(id, clients)) is_reached = false;
+  });
+  if (!is_reached) unreachable_at_ = world.now();
+  if (is_reached && has_probe_ && world.now() < Instant() + world.options().length)
+    suffer(Ailment::kNoAppend, NodeId{});
+}
+
+void RecoveryWatch::look_at_leader(NodeId leader) {
+  const Node& coordinator = node(leader);
+  await_position(Ailment::kOpenWrite, leader, coordinator.image().voting_end().next());
+  if (!coordinator.members().describe().goal.empty() && coordinator.change_waits_for().empty())
+    suffer(Ailment::kChange, leader);
+  // With `d8`, a member behaves as in Mesos, and fetches nothing by itself.
+  if (context_.options.mesos_compat.d8) return;
+  for_each_node(linked_to(leader, sound_), [&](NodeId id) {
+    if (!node(id).is_ready()) return;
+    if (!node(id).listener().listens()) {
+      if ((voters_ & lists_.front().members).contains(id) && has_quorum(voters_, id))
+        await_position(Ailment::kLag, id, learned_end(coordinator));
+    } else if (sound_ == running_ && linked_to(id, running_) == running_) {
+      await_position(Ailment::kListenerLag, id, learned_end(coordinator));
+    }
+  });
+}
+
+void RecoveryWatch::look_at_machine(NodeId id) {
+  if (!node(id).is_ready()) return suffer(Ailment::kStart, id);
+  if (!voters_.contains(id) && lists_.front().members.contains(id) && has_quorum(voters_, id) &&
+      (!leader_ || linked_to(id, sound_).contains(*leader_)))
+    suffer(Ailment::kNoVote, id);
+}
+
+// The machine must learn all positions below `goal`.  A goal stands until it is reached, so that
+// further appends do not prolong the ailment.
+void RecoveryWatch::await_position(Ailment ailment, NodeId id, Position goal) {
+  const Position end = learned_end(node(id));
+  const auto open = episodes_.find({ailment, id});
+  if (open != episodes_.end() && end >= open->second.goal) episodes_.erase(open);
+  if (end < goal) suffer(ailment, id, goal);
+}
+
+void RecoveryWatch::suffer(Ailment ailment, NodeId id, Position goal) {
+  const Instant now = context_.world.now();
+  Episode& episode =
+      episodes_.try_emplace({ailment, id}, Episode{now, Duration(), goal, now}).first->second;
+  episode.seen = now;
+  episode.bound = std::max(episode.bound, bound_of(ailment, id, episode.goal));
+  const auto kind = static_cast<std::size_t>(ailment);
+  const std::int64_t percent = (now - episode.since).ns() * 100 / episode.bound.ns();
+  worst_percent_[kind] = std::max(worst_percent_[kind].value_or(0), percent);
+  if (percent < context_.options.recovery_percent || std::exchange(has_objected_, true)) return;
+  context_.judges.object(
+      properties::kRecoveryTime,
+      id,
+      fmt::format("{} for {} ms, although the world allows it and has not changed; the settings, "
+                  "the links and the bytes left explain {} ms",
+                  kAilmentTexts[kind],
+                  (now - episode.since).ns() / 1'000'000,
+                  episode.bound.ns() / 1'000'000));
+}
+
+std::vector<std::string> RecoveryWatch::meters() const {
+  std::vector<std::string> texts;
+  for (std::size_t kind = 0; kind < kAilments; ++kind) {
+    if (!worst_percent_[kind] || context_.options.recovery_percent == 100) continue;
+    const std::int64_t tenth = *worst_percent_[kind] / 10;
+    texts.push_back(fmt::format("{}: {:3} % of its bound", kAilmentTexts[kind], tenth * 10));
+  }
+  return texts;
+}
+
+// --- The bounds.
+
+// A *turn* is a round trip, and two jobs in each queue of a disk.
+Duration RecoveryWatch::turn() const {
+  const sim::WorldOptions& world = context_.world.options();
+  const sim::DiskOptions& disk = world.disk;
+  return sim::round_trip_of(world.network) + sim::time_to_carry(world.network, kLargeBytes) +
+         (disk.commit.base + disk.commit.spread + disk.bulk.base + disk.bulk.spread) * 2;
+}
+
+// Returns the time that a link takes for the entries that one running machine has and another may
+// lack: the undecided ones, and the learned ones of the machine that is furthest behind.
+Duration RecoveryWatch::time_for_bytes_left() const {
+  const sim::NetworkOptions& network = context_.world.options().network;
+  if (network.bandwidth_kbit == 0) return {};
+  std::uint64_t open = 0;
+  Position least = Position::max();
+  for_each_node(running_, [&](NodeId id) {
+    if (!node(id).is_open()) return;
+    const LogImage& image = node(id).image();
+    const Position end = learned_end(node(id));
+    least = std::min(least, end);
+    std::uint64_t bytes = 0;
+    if (end <= image.voting_end()) {
+      for (const Action& record : image.in_memory(end, image.voting_end()))
+        bytes += size_of_entry(&record) + 64;
+    }
+    open = std::max({open, bytes, std::uint64_t{node(id).window_bytes()}});
+  });
+  for (auto entry = large_.lower_bound(least); entry != large_.end(); ++entry)
+    open += entry->second;
+  return sim::time_to_carry(network, open);
+}
+
+Duration RecoveryWatch::bound_of(Ailment ailment, NodeId id, Position goal) const {
+  const ClusterOptions& o = context_.options;
+  const sim::WorldOptions& world = context_.world.options();
+  const sim::NetworkOptions& network = world.network;
+  const Duration trip = turn();
+  // A frame or a call that was lost just before the change is repeated after the longest pause.
+  Duration retry = o.resend_max + o.backoff * 2 + trip * 4;
+  if (o.clients.on != 0) {
+    const protocol_link::NetworkOptions mesh{};
+    retry = retry + (o.clients.is_production != 0 ? mesh.reconnect_max + mesh.call_deadline
+                                                  : o.clients.bound / 3);
+  }
+  // One frame and one disk job may be slow by chance.
+  Duration chance = (world.disk.commit.base + world.disk.commit.spread + world.disk.bulk.base +
+                     world.disk.bulk.spread) *
+                    (std::int64_t{1} << world.disk.commit.tail_doublings_max);
+  if (has_noise() && network.tail_ppm != 0)
+    chance = chance + sim::round_trip_of(network) * (std::int64_t{1} << network.tail_doublings_max);
+  // In the worst case, each position that a machine lacks takes a request of its own.
+  Position least = id == NodeId{} ? Position::max() : learned_end(node(id));
+  Position most = goal;
+  for_each_node(voters_, [&](NodeId voter) {
+    if (id == NodeId{}) least = std::min(least, learned_end(node(voter)));
+    if (goal == Position{}) most = std::max(most, node(voter).image().voting_end());
+  });
+  least = std::max(least, Position{o.first_position});
+  const auto positions = static_cast<std::int64_t>(std::max(most, least).value - least.value);
+  const Duration work = (trip + o.fetch_pause) * positions + time_for_bytes_left() * 4;
+  const Duration silence = o.election_timeout * 2 + o.heartbeat_interval * 2;
+  const Duration election = silence * 2 + retry + trip * 12 + work;
+  const Duration fetch = o.chosen_interval * 2 + o.fetch_delay + retry * 2 + work;
+  Duration bound;
+  switch (ailment) {
+    case Ailment::kStart:
+      bound = o.witness_deadline + trip * 20;
+      break;
+    case Ailment::kNoCandidate:
+      bound = silence * 2 + trip;
+      break;
+    case Ailment::kNoCoordinator:
+      bound = election;
+      break;
+    case Ailment::kOpenWrite:
+    case Ailment::kChange:
+      bound = retry * 2 + work;
+      break;
+    case Ailment::kNoAppend:
+      bound = o.clients.is_production == 0
+                  ? o.clients.bound
+                  : election + retry + sim::time_to_carry(network, o.entry_bytes_max) * 8;
+      break;
+    case Ailment::kLag:
+      bound = fetch;
+      break;
+    case Ailment::kListenerLag:
+      bound = (fetch + o.recovery_pause * 2) * (o.newcomers + 1);
+      break;
+    case Ailment::kNoVote:
+      bound = o.recovery_deadline + o.recovery_pause * 4 + o.close_deadline + fetch * 2;
+      break;
+  }
+  // Clocks may be slow, and each lost frame costs a repeat.
+  const std::int64_t harmed = has_noise() ? network.loss_ppm + network.corrupt_ppm : 0;
+  const std::int64_t percent = 100 + world.clock.drift_max_ppm / 5'000 + harmed / 250;
+  return (bound + chance + kSurveyInterval) / 100 * percent;
+}
+
+}  // namespace holdfast::scenarios
