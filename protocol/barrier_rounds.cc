@@ -111,4 +111,10 @@ void BarrierRounds::add_state(StateHash& hash) const {
     hash.add(deadline);
 }
 
+void BarrierRounds::check_state() const {
+  HOLDFAST_CHECK(newest_ == nullptr || newest_->stage == Round::Stage::kRunning);
+  if (next_ == nullptr) return;
+  HOLDFAST_CHECK(next_->stage == Round::Stage::kGathering && !next_->deadlines.empty());
+}
+
 }  // namespace holdfast

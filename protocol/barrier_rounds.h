@@ -37,6 +37,9 @@ class BarrierRounds {
   // Hashes all state that affects future behaviour, so that the model checker can compare states.
   void add_state(StateHash& hash) const;
 
+  // Checks the derived state against its source (protocol/env/amount.h).
+  void check_state() const;
+
  private:
   struct Round;
 

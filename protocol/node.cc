@@ -427,16 +427,14 @@ void Node::reply_with_status(ConnectionId line,
 }
 
 void Node::reply_to_barrier(ConnectionId line) {
-  // A listener asks for a barrier to find out how far it must read to be up to date.  At most this
-  // many run at once, because more would take fibers away from this member's own clients.
-  constexpr std::size_t kMax = 16;
+  // A listener asks for a barrier to find out how far it must read to be up to date.
   const bool votes = replica_.image().metadata().status == Status::kVoting;
-  if (!votes || barriers_ >= kMax) return non_voter_channel_.say(line, BarrierReply{});
-  ++barriers_;
-  scheduler_.spawn([this, line] {
+  if (!votes || barriers_.is_full()) return non_voter_channel_.say(line, BarrierReply{});
+  barriers_.add(1);
+  scheduler_.spawn_counted(&barriers_, [this, line] {
     const StackNote note(scheduler_, "say the end", [&](StateHash& hash) { hash.add(line); });
     const auto upto = log_.reader().barrier(options_.recovery_deadline);
-    --barriers_;
+    barriers_.remove(1);
     BarrierReply reply{.is_known = upto.has_value(), .upto = upto.value_or(std::nullopt)};
     if (reply.upto) reply.upto = members_.gaps().slot_of(*reply.upto);
     non_voter_channel_.say(line, reply);
@@ -530,6 +528,26 @@ void Node::find_own_id() {
   if (options_.self != NodeId{} || !members_.list()) return;
   for (const ListedMember& member : members_.list()->members)
     if (member.address == options_.address) invitation_ = member.id;
+}
+
+void Node::check_state() const {
+  if (!is_open()) return;
+  scheduler_.check_state();
+  replica_.check_state();
+  catchup_.check_state();
+  witness_.check_state();
+  coordinator_.check_state();
+  elector_.check_state();
+  listener_.check_state();
+  feeds_.check_state();
+  changer_.check_state();
+  log_.quorum_rounds_.check_state();
+  log_.listener_rounds_.check_state();
+  const std::size_t barriers = scheduler_.fibers_counted_in(&barriers_);
+  HOLDFAST_CHECK(barriers == barriers_.used(), barriers, barriers_.used());
+  // A step leaves nothing to deliver or to report.
+  HOLDFAST_CHECK(own_answers_.empty() && !has_asked_ && members_reported_ && !invitation_);
+  HOLDFAST_CHECK(reported_term_ == (coordinating() ? coordinator_.term() : 0), reported_term_);
 }
 
 void Node::stop(const StoreError& error) {

@@ -15,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "protocol/env/amount.h"
 #include "protocol/env/process.h"
 
 #include "protocol/fiber/scheduler.h"
@@ -255,6 +256,9 @@ class Node final : public Process, private ReplicaListener, private StateWatch {
   // disks in this run of the model checker.  Returns false when in doubt.
   bool deaf_to(const Frame& frame, Losses losses) const;
 
+  // Checks the derived state against its source (protocol/env/amount.h).
+  void check_state() const;
+
  private:
   enum class State : std::uint8_t { kOpening, kReady, kStopped, kAsking };
 
@@ -359,7 +363,9 @@ class Node final : public Process, private ReplicaListener, private StateWatch {
   MemberBarrier member_barrier_;
   // The number of BarrierRequests (protocol/model/non_voter_messages.h) that this member is
   // currently serving.  Listeners send them for linearizable reads.
-  std::size_t barriers_ = 0;
+  // More than kBarriersMax would take fibers away from this member's own clients.
+  static constexpr std::size_t kBarriersMax = 16;
+  Amount barriers_{Limit::kBarriers, kBarriersMax};
   Log log_;
   // The term last reported to the application through Callbacks::elected; 0 if there is none or it
   // has ended.

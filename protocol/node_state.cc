@@ -64,7 +64,7 @@ void Replica::add_state(StateHash& hash) const {
   image_.add_state(hash);
   commits_.add_state(hash);
   hash.add(begin_pending_);
-  hash.add(reads_in_flight_);
+  hash.add(reads_in_flight());
   for (const auto& [asker, request] : waiting_fetches_) {
     hash.add(asker.node);
     hash.add(asker.request);
@@ -249,7 +249,7 @@ void Node::add_surroundings(StateHash& hash) const {
   log_.quorum_rounds_.add_state(hash);
   log_.listener_rounds_.add_state(hash);
   standing_query_.add_state(hash);
-  hash.add(barriers_);
+  hash.add(barriers_.used());
   changer_.add_state(hash);
   recovery_.add_state(hash);
   witness_.add_state(hash);

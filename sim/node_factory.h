@@ -29,6 +29,10 @@ class NodeFactory {
   // for every boot.
   virtual std::unique_ptr<Process> boot(NodeId node, const Ports& ports, Files& files) = 0;
 
+  // Checks the derived state of the process on `node` (protocol/env/amount.h).  The simulator calls
+  // this between two events, and only while the node is up.
+  virtual void check_state(NodeId /*node*/) {}
+
   // Reports that the machine lost power and its process was destroyed.  A store that does not use
   // `files` must now discard its unsynced data.  Called before the next boot().
   virtual void power_failed(NodeId node) = 0;

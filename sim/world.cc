@@ -163,7 +163,20 @@ void World::run_one() {
   const Duration rekey_at = options_.rekey_at;
   if (rekey_at != Duration() && context_.now >= Instant() + rekey_at) rekey();
   QueuedEvent event = queue_.pop();
-  if (handle_event(event)) recorder_.close();
+  const NodeId node{event.node};
+  if (!handle_event(event)) return;
+  if (events() >= next_check_) check_state(node);
+  recorder_.close();
+}
+
+// A check takes time in proportion to the state, which can grow with each event.  So the gaps
+// between checks grow too, and the checks remain a small share of a long run.
+void World::check_state(NodeId node) {
+  constexpr std::uint64_t kFirstGap = 16;
+  constexpr std::uint64_t kEventsPerGap = 128;
+  if (!exists(node) || !up(node)) return;
+  next_check_ = events() + kFirstGap + events() / kEventsPerGap;
+  node_factory_.check_state(node);
 }
 
 bool World::handle_event(QueuedEvent& event) {

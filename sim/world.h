@@ -204,6 +204,7 @@ class World final : private DiskHost, private FaultHost {
 
   RunEnd run_while(const std::function<bool()>& go_on);
   void run_one();
+  void check_state(NodeId node);
   void rekey();
 
   // Each of these handles an event.  It returns false if the event was obsolete, or was postponed
@@ -249,6 +250,8 @@ class World final : private DiskHost, private FaultHost {
   std::vector<Action> actions_;
   std::vector<std::size_t> free_actions_;
   std::uint64_t actions_added_ = 0;
+  // The number of events at which the next check of a process's state is due.
+  std::uint64_t next_check_ = 0;
 
   // The counters that the world keeps itself.  counters() adds those of its parts.
   WorldCounters counted_;

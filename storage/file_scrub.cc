@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "protocol/env/check.h"
+
 namespace holdfast::storage {
 namespace {
 
@@ -44,6 +46,7 @@ leveldb::Status FileScrub::check_current() {
 }
 
 leveldb::Status FileScrub::check_next_log(std::size_t& budget) {
+  HOLDFAST_REQUIRE(!logs_.empty() && budget > 0, budget);
   LogFileScan& log = logs_.front();
   leveldb::Status status = log.advance(env_, budget);
   if (status.ok() && !log.is_done()) return status;
@@ -54,6 +57,7 @@ leveldb::Status FileScrub::check_next_log(std::size_t& budget) {
 }
 
 leveldb::Status FileScrub::check_next_table(std::size_t& budget) {
+  HOLDFAST_REQUIRE(logs_.empty() && !manifest_.tables.empty());
   const auto [number, size] = *manifest_.tables.begin();
   const std::string name = table_file(env_, directory_, number);
   budget -= std::min(budget, kTableCostBytes);

@@ -50,6 +50,11 @@ class StateTracker {
 
   KnownState state() const;
 
+  Status status() const { return state_.metadata.status; }
+
+  // Checks the derived state against its source (protocol/env/amount.h).
+  void check_state() const { unlearned_.check_state(); }
+
  private:
   // KnownState::unlearned is not kept here; those records are in `unlearned_`.
   KnownState state_;

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "protocol/env/check.h"
+
 namespace holdfast::storage {
 
 LearnedMark::Vote::Vote(const Action& action)
@@ -72,6 +74,7 @@ const std::vector<LearnedMark::Written>& LearnedMark::plan(const WriteBatch& bat
     end_ = std::max(end_.value_or(action.position), action.position);
   }
   below_ = std::max(below_, first_vote_or_end());
+  HOLDFAST_CHECK(below_ <= (end_ ? end_->next() : Position{0}), below_);
 
   bool carries = false;
   std::optional<Position> carrier;
@@ -109,6 +112,12 @@ const std::vector<LearnedMark::Written>& LearnedMark::plan(const WriteBatch& bat
 void LearnedMark::became_durable() {
   HOLDFAST_CHECK(durable_below() <= below_, durable_below(), below_);
   durable_below_.store(below_.value, std::memory_order_release);
+}
+
+void LearnedMark::check_state() const {
+  votes_.check_state();
+  HOLDFAST_CHECK(durable_below() <= below_, durable_below(), below_);
+  HOLDFAST_CHECK(!votes_.first_from(end_ ? end_->next() : Position{0}));
 }
 
 }  // namespace holdfast::storage

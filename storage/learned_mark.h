@@ -69,6 +69,9 @@ class LearnedMark {
   // records that are read from the store after the call.
   Position durable_below() const { return {durable_below_.load(std::memory_order_acquire)}; }
 
+  // Checks the derived state against its source (protocol/env/amount.h).
+  void check_state() const;
+
  private:
   // The fields that distinguish a stored vote from any other.  For an append, the checksum stands
   // for the payload.

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "protocol/env/check.h"
+
 namespace holdfast::storage {
 
 LearnedState::LearnedState(std::size_t key_positions, StoreSummary summary)
@@ -26,6 +28,7 @@ void LearnedState::raise_begin(const Action& action, Position begin) {
 }
 
 void LearnedState::add(const Action& action) {
+  HOLDFAST_REQUIRE(action.value.has_value(), action.position);
   const Value& value = *action.value;
   if (action.position >= begin().position && !state_.learned.contains(action.position)) {
     state_.learned.add(action.position);

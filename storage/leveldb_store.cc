@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "protocol/env/check.h"
+
 #include "storage/damage_note.h"
 #include "storage/file_scrub.h"
 #include "storage/inspect.h"
@@ -88,6 +90,7 @@ tl::unexpected<StoreError> LevelDbStore::die(StoreError error) {
 
 tl::unexpected<StoreError> LevelDbStore::die(const leveldb::Status& status,
                                              std::string_view doing) {
+  HOLDFAST_REQUIRE(!status.ok(), doing);
   return die(store_error(status, path_, doing));
 }
 
@@ -119,6 +122,7 @@ StoreResult<void> LevelDbStore::check_noted_damage() {
         first.error_number,
         first.cause});
   }
+  options_.reach(Point::kDamageGone);
   const leveldb::Status removed = device_.RemoveFile(note);
   if (!removed.ok()) return tl::unexpected(store_error(removed, path_, "removing " + note));
   return {};
@@ -135,6 +139,7 @@ StoreResult<Restored> LevelDbStore::open() {
   if (!database) return die(std::move(database.error()));
   database_ = std::move(*database);
   notes_ = database_->notes();
+  if (!notes_.empty()) options_.reach(Point::kUnfinishedWrite);
   auto restored = scan();
   if (!restored) return die(std::move(restored.error()));
   if (const leveldb::Status opened = outcome({}); !opened.ok()) return die(opened, "opening it");
@@ -180,13 +185,16 @@ void LevelDbStore::close() {
 }
 
 RecordCursor LevelDbStore::cursor() {
+  HOLDFAST_REQUIRE(database_ != nullptr);
   return {database_->db(), path_, read_codec_};
 }
 
 StoreResult<Restored> LevelDbStore::scan() {
+  HOLDFAST_REQUIRE(packer_ == nullptr && keeper_ == nullptr);
   const ScrubPlace verified{.verified_ms = wall_ms()};
   auto scanned = scan_from_summary(cursor(), path_, options_.key_positions);
   if (!scanned) return tl::unexpected(scanned.error());
+  if (!scanned->has_read_all) options_.reach(Point::kOpenedBySummary);
   if (options_.verifies_at_start && !std::exchange(scanned->has_read_all, true)) {
     const auto same = scan_all(cursor()).and_then(
         [&](const Scanned& all) { return compare_scans(*scanned, all.restorer, path_); });
@@ -220,10 +228,12 @@ leveldb::Status LevelDbStore::begin_table() {
 StoreResult<void> LevelDbStore::write(const WriteBatch& batch) {
   HOLDFAST_REQUIRE(database_ != nullptr && !batch.empty());
   if (auto ok = alive(); !ok) return ok;
+  HOLDFAST_CHECK(packer_ != nullptr && keeper_ != nullptr && known_.has_value());
   if (batch.apart != apart_ || status_changed_) {
     if (const leveldb::Status begun = begin_table(); !begun.ok())
       return die(begun, "beginning a table");
     apart_ = batch.apart;
+    options_.reach(Point::kTableBegun);
     status_changed_ = false;
   }
   write_batch_.Clear();
@@ -234,6 +244,7 @@ StoreResult<void> LevelDbStore::write(const WriteBatch& batch) {
   if (auto packed = packer_->put(learned_.plan(batch, {erase_from_}), {bound_}); !packed)
     return die(std::move(packed.error()));
   keeper_->finish(batch, learned_, scrub_place(), write_batch_);
+  if (learned_.needs_note()) options_.reach(Point::kMarkInNote);
   const leveldb::Status status = outcome(database_->db().Write(synced(), &write_batch_));
   if (!status.ok()) return die(status, "writing records");
   if (batch.metadata && batch.metadata->status != status_) {
@@ -291,6 +302,7 @@ ScrubPlace LevelDbStore::scrub_place() const {
 // Walking over the records reads every block of every table, including blocks whose records have
 // been replaced.
 StoreResult<void> LevelDbStore::scrub_records(ScrubPlace& place, std::size_t& budget) {
+  HOLDFAST_REQUIRE(place.rest.has_value() && file_scrub_ == nullptr);
   RecordCursor records = cursor();
   // A check that is under way resumes at the first unchecked position.  A new check starts at the
   // very first key instead, so that it also reads the metadata record, which precedes position 0.
@@ -314,6 +326,7 @@ StoreResult<void> LevelDbStore::scrub_records(ScrubPlace& place, std::size_t& bu
 }
 
 StoreResult<void> LevelDbStore::scrub_on(ScrubPlace& place, std::size_t bytes_max) {
+  HOLDFAST_REQUIRE(place.rest.has_value() && bytes_max > 0, bytes_max);
   if (file_scrub_ == nullptr) {
     if (auto checked = scrub_records(place, bytes_max); !checked || !file_scrub_) return checked;
   }
@@ -336,6 +349,7 @@ StoreResult<Scrubbed> LevelDbStore::scrub(Position end, std::size_t bytes_max) {
     if (!place.rest) place = {Interval{{}, end}, now_ms, place.verified_ms};
     bypass_cache(true);
     auto checked = scrub_on(place, bytes_max);
+    if (is_failed_read(checked)) options_.reach(Point::kScrubReadsAgain);
     if (is_failed_read(checked)) checked = scrub_on(place, bytes_max);
     bypass_cache(false);
     // LevelDB never sees a failed read of its newest table, because our file layer (FailStopEnv)
@@ -356,6 +370,7 @@ StoreResult<Scrubbed> LevelDbStore::scrub(Position end, std::size_t bytes_max) {
 }
 
 leveldb::Status LevelDbStore::collect(Position from, Erasing& erasing) {
+  HOLDFAST_REQUIRE(from < erasing.bound && erasing.records == 0, from, erasing.bound);
   const RecordKey first(from);
   const RecordKey bound(erasing.bound);
   const std::unique_ptr<leveldb::Iterator> it(database_->db().NewIterator(read_options()));
@@ -386,6 +401,8 @@ StoreResult<void> LevelDbStore::erase_batch(Erasing& erasing) {
   if (Position{from} >= erasing.bound) return {};
   leveldb::Status status = collect({from}, erasing);
   if (!status.ok()) return die(status, "looking for records to delete");
+  HOLDFAST_CHECK(erasing.records <= erasing.records_max, erasing.records);
+  HOLDFAST_CHECK(from <= erasing.next.value && erasing.next <= erasing.bound, from, erasing.next);
   if (erasing.records > 0) {
     status = outcome(database_->db().Write(synced(), &erasing.batch));
     if (!status.ok()) return die(status, "deleting records");
@@ -442,6 +459,7 @@ std::uint64_t LevelDbStore::table_bytes_below(Position bound) const {
 
 // Requires: no record below `bound` is left.
 void LevelDbStore::compact_if_due(Position bound) {
+  HOLDFAST_REQUIRE(bound.value <= bound_.load(), bound);
   const bool many = erased_since_compaction_ >= options_.compact_after_erased;
   if (!many && table_bytes_below(bound) < left_by_compaction_ + options_.compact_after_bytes) {
     return;
@@ -453,11 +471,20 @@ void LevelDbStore::compact_if_due(Position bound) {
   // The compaction is repeated if necessary, because LevelDB may merge the request to flush the
   // deletions into another thread's write, and then frees nothing.
   for (int attempt = 0; attempt < kCompactionAttempts; ++attempt) {
+    options_.reach(attempt == 0 ? Point::kCompacted : Point::kCompactedAgain);
     database_->db().CompactRange(&from, &to);
     left_by_compaction_ = table_bytes_below(bound);
     if (left_by_compaction_ < options_.compact_after_bytes) break;
   }
   erased_since_compaction_ = 0;
+}
+
+void LevelDbStore::check_state() const {
+  HOLDFAST_CHECK(dead_.load() == first_error_.has_value());
+  if (dead_ || packer_ == nullptr) return;
+  learned_.check_state();
+  known_->check_state();
+  HOLDFAST_CHECK(status_ == known_->status(), status_, known_->status());
 }
 
 }  // namespace holdfast::storage

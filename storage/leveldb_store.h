@@ -14,6 +14,7 @@
 #include <leveldb/write_batch.h>
 
 #include "protocol/codec/codec.h"
+#include "protocol/model/points.h"
 #include "protocol/model/replica_store.h"
 
 #include "storage/database.h"
@@ -55,6 +56,8 @@ struct LevelDbOptions {
   // open() finds the idempotency keys of at least this many positions at the end of the log.
   // Requires: it is not below the NodeOptions::key_positions of any member that uses the directory.
   std::size_t key_positions = Restored::kKeyPositionsMax;
+  // Called on any lane when the store reaches a coverage point.
+  std::function<void(Point)> reach = [](Point) {};
 };
 
 // Stores the records of one replica in a LevelDB directory (docs/internals/storage.md).  Any batch
@@ -106,6 +109,10 @@ class LevelDbStore : public ReplicaStore {
 
   // Returns one message for each unfinished write that open() skipped.  Requires: open() succeeded.
   const std::vector<std::string>& notes() const { return notes_; }
+
+  // Checks the derived state against its source (protocol/env/amount.h).
+  // It takes no lock, so no other thread may use the store.
+  void check_state() const;
 
  protected:
   // Returns true if the store has been opened, and has had no error.

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <string>
 
+#include "protocol/env/check.h"
+
 #include "storage/key_format.h"
 
 namespace holdfast::storage {
@@ -36,11 +38,13 @@ void NoteKeeper::finish(const WriteBatch& batch,
   bool has_tombstone = false;
   for (const Action& action : batch.actions) {
     if (!action.learned) continue;
+    HOLDFAST_REQUIRE(action.value.has_value(), action.position);
     learned_.add(action);
     has_tombstone |= action.value->tombstone;
   }
   unsummarized_bytes_ += out.ApproximateSize();
   if (!has_records_) return;
+  HOLDFAST_CHECK(mark.end().has_value());
   const auto put = [&](char suffix, const auto& record) {
     std::string value;
     Codec::encode_record(record, value);

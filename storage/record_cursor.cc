@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "protocol/env/check.h"
+
 #include "storage/key_format.h"
 
 namespace holdfast::storage {
@@ -56,6 +58,7 @@ StoreResult<bool> RecordCursor::advance() {
 }
 
 StoreResult<StoredRecord*> RecordCursor::decode(const RunPart& wanted) {
+  HOLDFAST_REQUIRE(it_->Valid() && !sought_);
   const std::string_view key = view(it_->key());
   bytes_ += key.size() + it_->value().size();
   if (auto done = check_.decode(key, view(it_->value()), wanted, record_); !done)

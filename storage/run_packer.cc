@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "protocol/env/check.h"
+
 #include "protocol/model/run.h"
 
 #include "storage/key_format.h"
@@ -18,6 +20,7 @@ constexpr std::size_t kEntryBytes = 16;
 std::size_t run_length(std::span<const RunPacker::Written> rest,
                        Position last,
                        std::size_t bytes_max) {
+  HOLDFAST_REQUIRE(!rest.empty());
   std::size_t bytes = rest.front().action->value ? rest.front().action->value->size() : 0;
   std::size_t count = 1;
   for (; count < rest.size(); ++count) {
@@ -44,6 +47,7 @@ RunPacker::RunPacker(leveldb::DB& db,
       out_(out) {}
 
 void RunPacker::restore(const Restored& restored) {
+  HOLDFAST_REQUIRE(stored_.empty());
   stored_ = restored.learned;
   for (const Action& action : restored.unlearned)
     stored_.add(action.position);
@@ -51,6 +55,7 @@ void RunPacker::restore(const Restored& restored) {
 }
 
 void RunPacker::put_value(Interval positions) {
+  HOLDFAST_REQUIRE(positions.first <= positions.last, positions.first, positions.last);
   const RecordKey key(positions.last);
   out_.Put({key.view().data(), key.view().size()}, value_);
   stored_.add(positions.first, positions.last);
@@ -62,6 +67,7 @@ void RunPacker::put_single(const Written& one) {
 }
 
 void RunPacker::put_together(std::span<const Written> run) {
+  HOLDFAST_REQUIRE(!run.empty());
   if (run.size() == 1) return put_single(run.front());
   RecordMark all = run.front().mark;
   actions_.clear();
@@ -70,11 +76,13 @@ void RunPacker::put_together(std::span<const Written> run) {
     all.learned_below = std::max(all.learned_below, mark.learned_below);
     all.count = std::max(all.count, mark.count);
   }
+  HOLDFAST_CHECK(actions_.front()->position + (run.size() - 1) == actions_.back()->position);
   codec_.encode_run(actions_, value_, all);
   put_value({actions_.front()->position, actions_.back()->position});
 }
 
 std::size_t RunPacker::put_new(std::span<const Written> rest) {
+  HOLDFAST_REQUIRE(!stored_.contains(rest.front().action->position));
   const std::optional<Position> taken = stored_.first_from(rest.front().action->position);
   const std::size_t count =
       run_length(rest, taken ? taken->previous() : Position::max(), run_bytes_);

@@ -23,6 +23,8 @@ namespace holdfast {
   X(kCopyRequests, "copy_requests", 1, 4, "requests in one round of a long catch-up")          \
   X(kWindowBytes, "window_bytes", 512, 16'384, "smallest window that follows the links")       \
   X(kFollowerBatch, "follower_batch", 1, 8, "positions in a follower's batch")                 \
+  X(kBarriers, "barriers", 4, 8, "barriers that a member runs for listeners at once")          \
+  X(kRepeatedEntry, "repeated_entry_bytes", 16, 512, "a listener compares it by its hash")     \
   X(kStepsPerNote, "steps_per_note", 1, 16, "steps of a scrub between two notes")              \
   X(kHolds, "holds", 12, 20, "holds of a log")                                                 \
   X(kStreamRequests, "stream_requests", 1, 4, "open requests of a gRPC stream")                \

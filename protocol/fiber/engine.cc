@@ -216,6 +216,26 @@ void Engine::finish(FiberState& fiber) {
   const std::shared_ptr<FiberState> self = std::move(fiber.self);
 }
 
+std::size_t Engine::fibers_counted_in(const void* counter) const {
+  std::size_t count = 0;
+  for (const FiberState* fiber = oldest_; fiber; fiber = fiber->younger)
+    count += fiber->counted_in == counter ? 1 : 0;
+  return count;
+}
+
+void Engine::check_state() const {
+  std::size_t all = 0;
+  std::size_t armed = 0;
+  for (const FiberState* fiber = oldest_; fiber; fiber = fiber->younger) {
+    ++all;
+    armed += fiber->armed() ? 1 : 0;
+    HOLDFAST_CHECK(!fiber->armed() || fiber->phase == Phase::kWaiting, fiber->phase);
+  }
+  HOLDFAST_CHECK(all == fibers_ && armed == timers_.size(), all, fibers_, armed, timers_.size());
+  // While a fiber is ready, the next run() has yet to set the alarm.
+  HOLDFAST_CHECK(first_ready_ || alarm_ <= timers_.earliest(), alarm_, timers_.earliest());
+}
+
 std::vector<FiberInfo> Engine::list() const {
   std::vector<FiberInfo> all;
   for (const FiberState* fiber = oldest_; fiber; fiber = fiber->younger) {
@@ -453,6 +473,12 @@ bool Event::wait_until(Instant deadline) {
   return engine_.wait_until(waiters_, deadline);
 }
 
+bool Event::has_waiter_without_timer() const {
+  for (const FiberState* fiber = waiters_.first; fiber; fiber = fiber->next_waiter)
+    if (fiber->phase == FiberState::Phase::kWaiting && !fiber->armed()) return true;
+  return false;
+}
+
 void Event::still_waiting() {
   engine_.still_waiting();
 }
@@ -476,6 +502,18 @@ void Scheduler::use_small_stacks() {
 
 Fiber Scheduler::spawn(std::function<void()> body) {
   return Fiber(engine_->spawn(std::move(body)));
+}
+
+void Scheduler::spawn_counted(const void* counter, std::function<void()> body) {
+  engine_->spawn(std::move(body))->counted_in = counter;
+}
+
+std::size_t Scheduler::fibers_counted_in(const void* counter) const {
+  return engine_->fibers_counted_in(counter);
+}
+
+void Scheduler::check_state() const {
+  engine_->check_state();
 }
 
 void Scheduler::run() {

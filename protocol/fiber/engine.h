@@ -66,6 +66,7 @@ struct FiberState : Timer {
   // Links of the list of all unfinished fibers, in the order of their creation.
   FiberState* older = nullptr;
   FiberState* younger = nullptr;
+  const void* counted_in = nullptr;  // See Scheduler::spawn_counted().
   std::shared_ptr<FiberState> self;  // Keeps this object alive until the fiber is done.
 
   // Used only while the model checker hashes states (state_watch.h): a hash of all inputs that
@@ -107,6 +108,9 @@ class Engine {
   bool is_current(const FiberState& fiber) const { return current_ == &fiber; }
 
   std::size_t fibers() const { return fibers_; }
+
+  std::size_t fibers_counted_in(const void* counter) const;
+  void check_state() const;
 
   std::vector<FiberInfo> list() const;
 

@@ -78,6 +78,9 @@ class Event {
     if (waiters_.first) notify_waiter();
   }
 
+  // Returns true if a fiber waits here that only a notification can wake.  For check_state().
+  bool has_waiter_without_timer() const;
+
  private:
   void still_waiting();
   void notify_waiters();

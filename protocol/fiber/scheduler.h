@@ -46,6 +46,13 @@ class Scheduler {
   // from `body`, run() rethrows it.  `body` is destroyed when the fiber ends.
   Fiber spawn(std::function<void()> body);
 
+  // Like spawn(), for a fiber that a counter or a flag of the caller stands for.  `counter` is the
+  // address of that variable, whose owner can then compare it with fibers_counted_in().
+  void spawn_counted(const void* counter, std::function<void()> body);
+
+  // Returns the number of unfinished fibers that spawn_counted() has created with `counter`.
+  std::size_t fibers_counted_in(const void* counter) const;
+
   // Runs fibers until all of them wait.  It first runs the ready fibers, then wakes the fibers
   // whose timers are due (earliest deadline first, ties in the order in which they began to wait),
   // and repeats.  Because ready fibers run first, a reply that arrives exactly at its deadline
@@ -107,6 +114,9 @@ class Scheduler {
   // outside the fibers is left out, because the StateWatch given to watch() hashes it.  Call only
   // between calls of run().
   void add_state(StateHash& hash) const;
+
+  // Checks the derived state against its source (protocol/env/amount.h).
+  void check_state() const;
 
  private:
   friend class Event;

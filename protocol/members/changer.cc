@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "protocol/env/check.h"
+
 #include "protocol/fiber/stack_note.h"
 #include "protocol/replica/state_names.h"
 
@@ -330,6 +332,10 @@ void Changer::add_state(StateHash& hash) const {
     hash.add(id);
     hash.add(since);
   }
+}
+
+void Changer::check_state() const {
+  HOLDFAST_CHECK(stepping_ || (!changes_retention_ && !coordinator_.prepares_list()));
 }
 
 }  // namespace holdfast

@@ -91,6 +91,9 @@ class Changer {
   // Returns true while change_settings() writes a list.
   bool is_changing_settings() const { return changes_retention_; }
 
+  // Checks the derived state against its source (protocol/env/amount.h).
+  void check_state() const;
+
  private:
   class Stepping;
 

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "protocol/env/check.h"
+
 #include "protocol/fiber/stack_note.h"
 #include "protocol/model/events.h"
 #include "protocol/paxos/links.h"
@@ -142,7 +144,8 @@ void Feeds::on_request(ConnectionId line, std::uint64_t version, const FeedReque
   place.listener.lacks_list = version == 0 && w_.members.version() != 0;
   // A listener has only one open request at a time, so a second one is not served.
   if (std::exchange(place.is_open, true)) return;
-  w_.scheduler.spawn([this, line, version, request] { answer(line, version, request); });
+  w_.scheduler.spawn_counted(&places_,
+                             [this, line, version, request] { answer(line, version, request); });
 }
 
 void Feeds::answer(ConnectionId line, std::uint64_t version, const FeedRequest& request) {
@@ -213,6 +216,15 @@ void Feeds::add_state(StateHash& hash) const {
     hash.add(place.asked);
     hash.add(std::uint64_t{place.is_open});
   }
+}
+
+void Feeds::check_state() const {
+  std::size_t open = 0;
+  for (const auto& [line, place] : places_)
+    open += place.is_open ? 1 : 0;
+  // The fiber of a listener that has lost its place may still run.
+  HOLDFAST_CHECK(open <= w_.scheduler.fibers_counted_in(&places_), open);
+  HOLDFAST_CHECK(places_.size() <= w_.options.feeds_max, places_.size());
 }
 
 }  // namespace holdfast

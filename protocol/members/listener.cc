@@ -3,6 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "protocol/env/check.h"
+#include "protocol/env/lowered_limits.h"
+
 #include "protocol/fiber/stack_note.h"
 #include "protocol/model/events.h"
 #include "protocol/paxos/links.h"
@@ -298,7 +301,7 @@ void Listener::store(FetchReply& learned) {
     if (learned.actions.empty()) return;
     const Action& last = learned.actions.back();
     const bool is_own = last.position == position || w_.replica.image().missing(last.position);
-    if (is_own && last.value->size() > kRepeatedBytesMax) {
+    if (is_own && last.value->size() > lowered(Limit::kRepeatedEntry, kRepeatedBytesMax)) {
       large_position_ = last.position;
       large_hash_ = comparison_hash(*last.value);
     }
@@ -363,6 +366,12 @@ void Listener::add_state(StateHash& hash) const {
     hash.add(reply_->refusal);
     add_to(hash, Message(reply_->learned));
   }
+}
+
+void Listener::check_state() const {
+  probe_.check_state();
+  HOLDFAST_CHECK(next_ <= round_.size(), next_, round_.size());
+  HOLDFAST_CHECK(line_ == ConnectionId{} || next_ > 0);
 }
 
 }  // namespace holdfast

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cstdint>
 
+#include "protocol/env/check.h"
+
 #include "protocol/fiber/stack_note.h"
 
 namespace holdfast {
@@ -28,7 +30,7 @@ void UpstreamProbe::begin(Search search) {
   search_ = std::move(search);
   depths_.assign(search_.addresses.size(), 1);
   is_running_ = true;
-  w_.scheduler.spawn([this] { run(); });
+  w_.scheduler.spawn_counted(&is_running_, [this] { run(); });
 }
 
 void UpstreamProbe::run() {
@@ -104,6 +106,12 @@ void UpstreamProbe::add_state(StateHash& hash) const {
     hash.add(search_.addresses[i]);
     hash.add(depths_[i]);
   }
+}
+
+void UpstreamProbe::check_state() const {
+  HOLDFAST_CHECK(is_running_ == (w_.scheduler.fibers_counted_in(&is_running_) != 0));
+  HOLDFAST_CHECK(is_running_ || line_ == ConnectionId{});
+  HOLDFAST_CHECK(depths_.empty() || depths_.size() == search_.addresses.size(), depths_.size());
 }
 
 }  // namespace holdfast

@@ -61,6 +61,9 @@ class UpstreamProbe {
   // Hashes all state that affects future behaviour, so that the model checker can compare states.
   void add_state(StateHash& hash) const;
 
+  // Checks the derived state against its source (protocol/env/amount.h).
+  void check_state() const;
+
  private:
   void run();
   void hang_up();

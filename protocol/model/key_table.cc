@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <iterator>
 
+#include "protocol/env/check.h"
+
 namespace holdfast {
 namespace {
 
@@ -104,6 +106,24 @@ std::vector<KeyedPosition> KeyTable::spans(Position from) const {
   }
   std::ranges::sort(all, {}, &KeyedPosition::position);
   return all;
+}
+
+void KeyTable::check_state() const {
+  HOLDFAST_CHECK(by_key_.size() == by_position_.size() && by_key_.size() <= spans_max_,
+                 by_key_.size(),
+                 by_position_.size());
+  // The two indexes are compared by a sum, because a search for each span would cost too much.
+  std::uint64_t difference = 0;
+  bool has_growing = growing_.span == nullptr;
+  for (auto span = by_key_.begin(); span != by_key_.end(); ++span) {
+    difference += span->second.first.value ^ span->first.sequence;
+    if (&*span != growing_.span) continue;
+    const auto next = std::next(span);
+    has_growing = next == by_key_.end() || next->first.client != span->first.client;
+  }
+  for (const auto& [position, key] : by_position_)
+    difference -= position.value ^ key.sequence;
+  HOLDFAST_CHECK(difference == 0 && has_growing, difference);
 }
 
 }  // namespace holdfast

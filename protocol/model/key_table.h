@@ -55,6 +55,9 @@ class KeyTable {
   // Returns the remembered keys of the positions from `from` on, sorted by position.
   std::vector<KeyedPosition> spans(Position from) const;
 
+  // Checks the derived state against its source (protocol/env/amount.h).
+  void check_state() const;
+
  private:
   struct Place {
     Position first;

@@ -142,6 +142,18 @@ namespace holdfast {
   X(kForwardUnreachable, "server: the coordinator cannot be called, so clients go there", true)   \
   X(kRequestsFull, "server: a request is refused, because too many are in progress", true)        \
   X(kDirectoryMigrated, "start: a directory in an older format is migrated", true)                \
+  X(kTableBegun, "storage: distant positions begin a table of their own", true)                   \
+  X(kDamageGone, "storage: the check at a start does not find the noted damage", true)            \
+  X(kUnfinishedWrite, "storage: a start skips an unfinished write", true)                         \
+  X(kOpenedBySummary, "storage: a start reads a summary instead of older records", true)          \
+  X(kMarkInNote, "storage: a note says that stored votes are learned", true)                      \
+  X(kScrubReadsAgain, "storage: a scrub repeats a read that failed", true)                        \
+  X(kCompacted, "storage: the range of deleted records is compacted", true)                       \
+  X(kCompactedAgain, "storage: a compaction freed too little and is repeated", true)              \
+  X(kRebuilt, "storage: a damaged store is rebuilt with its promises and votes", true)            \
+  X(kRebuiltWithoutState, "storage: a damaged store is rebuilt without its votes", true)          \
+  X(kRepairEnded, "storage: a repair ends, and the damaged files are removed", true)              \
+  X(kRepairRefused, "storage: too few members for a repair", true)                                \
   X(kListMigrated, "members: a coordinator has migrated the list of an older log", true)
 
 enum class Point : std::uint16_t {

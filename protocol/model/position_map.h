@@ -92,6 +92,23 @@ class PositionMap {
     }
   }
 
+  // Checks the derived state against its source (protocol/env/amount.h).
+  void check_state() const {
+    std::size_t values = 0;
+    for (const auto& [number, page] : pages_) {
+      unsigned used = 0;
+      for (unsigned slot = 0; slot < kSlots; ++slot)
+        used |= page->slots[slot] ? 1u << slot : 0u;
+      HOLDFAST_CHECK(used != 0 && used == page->used, number, used, page->used);
+      values += static_cast<std::size_t>(std::popcount(used));
+    }
+    HOLDFAST_CHECK(values == size_, values, size_);
+    for (const Recent& recent : recent_) {
+      const auto page = pages_.find(recent.number);
+      HOLDFAST_CHECK(recent.page == (page == pages_.end() ? nullptr : page->second.get()));
+    }
+  }
+
  private:
   static constexpr std::uint64_t kSlots = 16;
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "protocol/env/check.h"
 #include "protocol/env/lowered_limits.h"
 
 #include "protocol/fiber/scope.h"
@@ -482,6 +483,11 @@ void CatchUp::follow() {
     // If the entries arrive in another way, the backoff must not delay the fetch of later ones.
     maybe(chosen_rose_.await_until(retry_at, [&] { return image.first_missing(Position{}) > to; }));
   }
+}
+
+void CatchUp::check_state() const {
+  // A fiber has at most one turn, and only follow() runs a round without a turn.
+  HOLDFAST_CHECK(turns_ <= w_.scheduler.fibers() && rounds_ <= turns_ + 1, turns_, rounds_);
 }
 
 }  // namespace holdfast

@@ -54,6 +54,9 @@ class CatchUp {
   // Hashes all state that affects future behaviour, so that the model checker can compare states.
   void add_state(StateHash& hash) const;
 
+  // Checks the derived state against its source (protocol/env/amount.h).
+  void check_state() const;
+
  private:
   // The result of a fetch.  kSilence means that nothing was learned and that some of the members
   // asked did not answer in time.

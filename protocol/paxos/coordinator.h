@@ -236,6 +236,12 @@ class Coordinator {
   // Hashes all state that affects future behaviour, so that the model checker can compare states.
   void add_state(StateHash& hash) const;
 
+  // Returns true while appends wait for a member list that is not in flight yet.
+  bool prepares_list() const { return changing_ && !writes_list(); }
+
+  // Checks the derived state against its source (protocol/env/amount.h).
+  void check_state() const;
+
  private:
   enum class State : std::uint8_t { kIdle, kElecting, kElected };
 

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "protocol/env/check.h"
+
 #include "protocol/fiber/stack_note.h"
 #include "protocol/replica/state_names.h"
 
@@ -332,7 +334,7 @@ void Elector::consider_hand_over() {
 
 void Elector::hand_over_soon(NodeId to) {
   handing_over_ = true;
-  w_.scheduler.spawn([this, to] {
+  w_.scheduler.spawn_counted(&handing_over_, [this, to] {
     hand_over(to);
     handing_over_ = false;
   });
@@ -506,6 +508,13 @@ void Elector::observe(const CanvassReply& reply) {
     return;
   }
   known_coordinator_ = {reply.coordinator, reply.ballot};
+}
+
+void Elector::check_state() const {
+  HOLDFAST_CHECK(handing_over_ == (w_.scheduler.fibers_counted_in(&handing_over_) != 0));
+  HOLDFAST_CHECK(!told_by_ || !state_changed_.has_waiter_without_timer(), *told_by_);
+  HOLDFAST_CHECK(!heartbeat_ || w_.requests.is_open(heartbeat_->id()), heartbeat_ballot_);
+  HOLDFAST_CHECK(!disconnected_ || silent_ >= patience_, silent_);
 }
 
 }  // namespace holdfast

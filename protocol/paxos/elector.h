@@ -99,6 +99,9 @@ class Elector {
   // Hashes all state that affects future behaviour, so that the model checker can compare states.
   void add_state(StateHash& hash) const;
 
+  // Checks the derived state against its source (protocol/env/amount.h).
+  void check_state() const;
+
  private:
   // What the coordinator knows about another member from its replies to heartbeats.
   struct HeartbeatState {

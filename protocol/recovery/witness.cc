@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "protocol/env/check.h"
+
 #include "protocol/fiber/stack_note.h"
 #include "protocol/model/events.h"
 
@@ -306,6 +308,14 @@ void Witness::repeat_votes() {
     w_.ports.tracer.reach(Point::kVoteReturned);
     w_.replica.on_write({w_.options.self, w_.peers.boot(), RequestId{}}, {ballot, position, value});
   }
+}
+
+void Witness::check_state() const {
+  const std::optional<Watermark>& own = w_.replica.watermark();
+  HOLDFAST_CHECK(!own || *own == announced_ ||
+                 !w_.replica.watermark_rose().has_waiter_without_timer());
+  for (const auto& [member, frames] : held_)
+    HOLDFAST_CHECK(!frames.empty(), member);
 }
 
 }  // namespace holdfast

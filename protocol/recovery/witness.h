@@ -88,6 +88,9 @@ class Witness {
   // Hashes all state that affects future behaviour, so that the model checker can compare states.
   void add_state(StateHash& hash) const;
 
+  // Checks the derived state against its source (protocol/env/amount.h).
+  void check_state() const;
+
  private:
   void remember(NodeId member, const Watermark& watermark);
   std::optional<VoterMark> mark_of(NodeId member) const;

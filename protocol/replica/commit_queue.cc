@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "protocol/env/check.h"
+
 namespace holdfast {
 namespace {
 
@@ -75,8 +77,8 @@ void CommitQueue::stage_lazily(const Action& record) {
   // learned record.
   HOLDFAST_REQUIRE(record.learned, record.position);
   put(record);
-  ++lazy_positions_;
-  lazy_bytes_ += bytes_of(record);
+  lazy_positions_.add(1);
+  lazy_bytes_.add(bytes_of(record));
   if (crowded()) wanted_ = true;
 }
 
@@ -102,7 +104,7 @@ void CommitQueue::join() {
 
 void CommitQueue::hurry() {
   join();
-  if (lazy_positions_ > 0) wanted_ = true;
+  if (lazy_positions_.used() > 0) wanted_ = true;
 }
 
 bool CommitQueue::when_durable(Effect effect) {
@@ -147,8 +149,8 @@ void CommitQueue::begin(const std::function<void(const WriteBatch&)>& finished) 
   }
   job_->batch.count = job_->apart.count = count_;
   HOLDFAST_CHECK(!job_->batch.empty() || !job_->apart.empty(), next_);
-  lazy_positions_ = 0;
-  lazy_bytes_ = 0;
+  lazy_positions_.clear();
+  lazy_bytes_.clear();
   staged_bytes_ = 0;
   wanted_ = false;
   in_flight_ = true;
@@ -194,6 +196,36 @@ void CommitQueue::release_held() {
     effect();
   }
   held_.erase(held_.begin(), held_.begin() + static_cast<std::ptrdiff_t>(released));
+}
+
+void CommitQueue::check_state() const {
+  if (dead_) return;
+  const auto size_of_all = [](const std::vector<Action>& records) {
+    std::size_t bytes = 0;
+    for (const Action& record : records)
+      bytes += bytes_of(record) + kRecordBytes;
+    return bytes;
+  };
+  HOLDFAST_CHECK(staged_bytes_ == size_of_all(records_), staged_bytes_, size_of_all(records_));
+  HOLDFAST_CHECK(apart_bytes_ == size_of_all(apart_), apart_bytes_, size_of_all(apart_));
+  for (const Action& record : apart_)
+    HOLDFAST_CHECK(record.position <= apart_last_, record.position, apart_last_);
+  HOLDFAST_CHECK(indexed_ <= records_.size() && staged_.positions() <= indexed_, indexed_);
+  for (std::size_t i = 0; i < indexed_; ++i)
+    HOLDFAST_CHECK(staged_.contains(records_[i].position), records_[i].position);
+  const std::uint64_t lazy = lazy_positions_.used();
+  const std::uint64_t lazy_size = lazy_bytes_.used() + lazy * kRecordBytes;
+  if (wanted_) {
+    HOLDFAST_CHECK(lazy <= records_.size() && lazy_size <= staged_bytes_, lazy, lazy_size);
+    HOLDFAST_CHECK(in_flight_, "a batch waits although the disk is free");
+  } else {
+    HOLDFAST_CHECK(lazy == records_.size() && lazy_size == staged_bytes_, lazy, lazy_size);
+    HOLDFAST_CHECK(!metadata_ && !is_counted_ && !crowded());
+  }
+  HOLDFAST_CHECK(in_flight_ == (job_ != nullptr));
+  HOLDFAST_CHECK(next_ - durable_ == (in_flight_ ? 2u : 1u), next_, durable_);
+  for (const Held& held : held_)
+    HOLDFAST_CHECK(held.sequence > durable_ && held.sequence <= last_staged(), held.sequence);
 }
 
 }  // namespace holdfast

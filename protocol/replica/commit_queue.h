@@ -6,6 +6,7 @@
 #include <optional>
 #include <vector>
 
+#include "protocol/env/amount.h"
 #include "protocol/env/disk.h"
 #include "protocol/env/lowered_limits.h"
 
@@ -78,8 +79,7 @@ class CommitQueue {
   // Returns true if so many records are staged lazily or apart that they start a batch by
   // themselves.
   bool crowded() const {
-    return lazy_positions_ >= lowered(Limit::kLazyPositions, kLazyPositionsMax) ||
-           lazy_bytes_ >= lowered(Limit::kLazyBytes, kLazyBytesMax) || whole_piece();
+    return lazy_positions_.is_full() || lazy_bytes_.is_full() || whole_piece();
   }
 
   // Returns the batch that contains the most recent change.  Once that batch is durable, so are all
@@ -114,6 +114,9 @@ class CommitQueue {
 
   // Returns the number of positions in the batch that is being written, or 0 if there is none.
   std::size_t batch_positions() const { return job_ ? job_->batch.actions.size() : 0; }
+
+  // Checks the derived state against its source (protocol/env/amount.h).
+  void check_state() const;
 
  private:
   struct Job {
@@ -162,8 +165,8 @@ class CommitQueue {
   IntervalSet staged_;
   std::size_t indexed_ = 0;
   // The number and the size of the records staged lazily since the last batch began.
-  std::size_t lazy_positions_ = 0;
-  std::size_t lazy_bytes_ = 0;
+  Amount lazy_positions_{Limit::kLazyPositions, kLazyPositionsMax};
+  Amount lazy_bytes_{Limit::kLazyBytes, kLazyBytesMax};
   // The size of all records added to `records_` since the last batch began.  A position that is
   // staged twice counts twice.
   std::size_t staged_bytes_ = 0;

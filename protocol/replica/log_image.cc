@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "protocol/env/check.h"
+
 namespace holdfast {
 
 void LogImage::restore(Restored restored) {
@@ -157,9 +159,9 @@ void LogImage::became_durable(const Action& record) {
   if (entry == nullptr || !entry->action.learned || entry->durable) return;
   entry->durable = true;
   cached_.push_back(record.position);
-  cached_bytes_ += entry->action.value->size();
-  while (cached_.size() > cached_max_ || cached_bytes_ > cached_bytes_max_) {
-    cached_bytes_ -= bytes_at(cached_.front());
+  cached_bytes_.add(entry->action.value->size());
+  while (cached_.size() > cached_max_ || !cached_bytes_.has_room_for(0)) {
+    cached_bytes_.remove(bytes_at(cached_.front()));
     entries_.erase(cached_.front());
     cached_.pop_front();
   }
@@ -176,9 +178,32 @@ void LogImage::move_begin(const Begin& begin) {
   }
   HOLDFAST_CHECK(end_ && end_->next() >= begin.position, begin.position);
   for (const Position p : cached_)
-    if (p < begin.position) cached_bytes_ -= bytes_at(p);
+    if (p < begin.position) cached_bytes_.remove(bytes_at(p));
   entries_.erase_below(begin.position);
   std::erase_if(cached_, [&](Position p) { return p < begin.position; });
+}
+
+void LogImage::check_state() const {
+  entries_.check_state();
+  keys_.check_state();
+  std::size_t cached = 0;
+  std::size_t bytes = 0;
+  entries_.for_each({}, Position::max(), [&](const Entry& entry) {
+    const Position p = entry.action.position;
+    HOLDFAST_CHECK(p >= begin_.position && p <= voting_end(), p, begin_.position, voting_end());
+    HOLDFAST_CHECK(entry.action.learned == learned_.contains(p), p);
+    if (!entry.action.learned || !entry.durable) return;
+    ++cached;
+    bytes += entry.action.value->size();
+  });
+  HOLDFAST_CHECK(cached == cached_.size() && cached <= cached_max_, cached, cached_.size());
+  HOLDFAST_CHECK(bytes == cached_bytes_.used(), bytes, cached_bytes_.used());
+  HOLDFAST_CHECK(learned_.first_from({}).value_or(begin_.position) >= begin_.position);
+  for (const Interval& run : lost_.list()) {
+    HOLDFAST_CHECK(run.first >= begin_.position, run.first, begin_.position);
+    const auto next = learned_.first_from(run.first);
+    HOLDFAST_CHECK(!next || *next > run.last, run.first, run.last);
+  }
 }
 
 }  // namespace holdfast

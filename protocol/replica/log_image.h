@@ -13,6 +13,7 @@
 #include <optional>
 #include <vector>
 
+#include "protocol/env/amount.h"
 #include "protocol/env/state_hash.h"
 
 #include "protocol/model/interval_set.h"
@@ -33,8 +34,8 @@ class LogImage {
            std::size_t key_positions,
            std::size_t cached_bytes_max = SIZE_MAX)
       : keys_(key_positions),
-        cached_max_(cached_max),
-        cached_bytes_max_(cached_bytes_max) {}
+        cached_bytes_(cached_bytes_max),
+        cached_max_(cached_max) {}
 
   void restore(Restored restored);
 
@@ -138,6 +139,9 @@ class LogImage {
   // Hashes all state that affects future behaviour, so that the model checker can compare states.
   void add_state(StateHash& hash) const;
 
+  // Checks the derived state against its source (protocol/env/amount.h).
+  void check_state() const;
+
  private:
   struct Entry {
     Entry(Action record, bool is_durable) : action(std::move(record)), durable(is_durable) {}
@@ -165,9 +169,8 @@ class LogImage {
   PositionMap<Entry> entries_;
   // The learned and durable positions that `entries_` still holds as a cache, oldest first.
   std::deque<Position> cached_;
-  std::size_t cached_bytes_ = 0;
+  Amount cached_bytes_;
   std::size_t cached_max_;
-  std::size_t cached_bytes_max_;
 };
 
 }  // namespace holdfast

@@ -36,19 +36,29 @@ void Peers::raise_chosen(const ChosenUpto& chosen) {
   if (chosen > chosen_) chosen_ = chosen;
 }
 
-void Peers::set_known(const Incarnations& known) {
+Incarnations Peers::untold(const Incarnations& known) const {
   // Every message carries `known_`, the incarnations (disk generations) of the members.  Removed
   // members would lengthen it forever, so an incarnation that the member list already records is
   // left out.  A receiver with the same list knows it, and a receiver with another list ignores the
   // message's votes anyway.
   const MemberListPtr& list = members_.list();
-  known_ = {};
+  Incarnations rest;
   for (const Incarnations::Entry& entry : known.list()) {
     const bool is_told = list && !members_.contains(entry.member) &&
                          std::ranges::count(list->known.list(), entry) != 0;
-    if (!is_told) known_.raise(entry);
+    if (!is_told) rest.raise(entry);
   }
+  return rest;
+}
+
+void Peers::set_known(const Incarnations& known) {
+  known_ = untold(known);
   see(known);
+}
+
+void Peers::check_known(const Incarnations& known) const {
+  const Incarnations fresh = untold(known);
+  HOLDFAST_CHECK(std::ranges::equal(known_.list(), fresh.list()), members_.version());
 }
 
 void Peers::see(const Incarnations& known) {

@@ -118,12 +118,16 @@ class Peers {
   // Hashes all state that affects future behaviour, so that the model checker can compare states.
   void add_state(StateHash& hash) const;
 
+  // Checks that `known` was given to set_known() after its last change, and that of the list.
+  void check_known(const Incarnations& known) const;
+
  private:
   Envelope envelope(RequestId request, BootNonce echo, Message message) const;
   void broadcast(const Envelope& envelope);
   void send(NodeId to, const Envelope& envelope);
   bool is_queued(const Asker& asker, std::size_t bytes);
   void see(const Incarnations& known);
+  Incarnations untold(const Incarnations& known) const;
   void tell_outdated(NodeId member);
   void refuse_another_log(const Envelope& envelope);
 

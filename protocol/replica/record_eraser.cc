@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "protocol/env/check.h"
+
 #include "protocol/model/points.h"
 
 namespace holdfast {
@@ -67,6 +69,7 @@ void RecordEraser::run() {
     HOLDFAST_CHECK(
         bound_ <= wiring_.image.begin().position, bound_, wiring_.image.begin().position);
     auto job = std::make_shared<Job>();
+    job_ = job;
     const std::size_t growth_before = growth_;
     wiring_.ports.disk.submit(
         bytes_max == 0 ? Lane::kBulk : wiring_.ports.disk.freeing_lane(),
@@ -95,6 +98,14 @@ void RecordEraser::run() {
     }
     wake_.notify_all();
   }
+}
+
+void RecordEraser::check_state() const {
+  HOLDFAST_CHECK(has_garbage_ || (!is_pending_ && growth_ == 0), growth_);
+  if (!has_garbage_ || !job_.expired()) return;
+  // No job runs, so the fiber must be about to start one.  Callers of await_room() wait for the
+  // same event.
+  HOLDFAST_CHECK(is_pending_ && (is_behind() || !wake_.has_waiter_without_timer()), bound_);
 }
 
 }  // namespace holdfast

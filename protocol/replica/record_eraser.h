@@ -64,6 +64,9 @@ class RecordEraser {
   // Hashes all state that affects future behaviour, so that the model checker can compare states.
   void add_state(StateHash& hash) const;
 
+  // Checks the derived state against its source (protocol/env/amount.h).
+  void check_state() const;
+
  private:
   void run();
   void await_work();
@@ -84,6 +87,8 @@ class RecordEraser {
   // The next deletion waits until this time, unless the growth or a lack of space starts it
   // earlier.
   std::optional<Instant> due_;
+  // Expired unless a disk job is deleting records.  Only check_state() reads it.
+  std::weak_ptr<const void> job_;
   // Wakes the fiber when more records are truncated, and when a disk job ends.
   Event wake_;
 };

@@ -29,6 +29,7 @@
 #include <utility>
 #include <vector>
 
+#include "protocol/env/amount.h"
 #include "protocol/env/process.h"
 #include "protocol/env/state_hash.h"
 
@@ -202,7 +203,7 @@ class Replica {
 
   std::size_t unwritten_bytes() const { return commits_.waiting_bytes(); }
 
-  std::size_t reads_in_flight() const { return reads_in_flight_; }
+  std::size_t reads_in_flight() const { return reads_in_flight_.used(); }
 
   // The sequence numbers of the latest staged batch and of the latest durable batch.  If durable()
   // is still below an earlier value of staged() after some time, the disk is not keeping up.
@@ -264,6 +265,9 @@ class Replica {
   // highest known incarnation of each member, including this one.
   void become_voting_again(Ballot floor, const Incarnations& known);
 
+  // Checks the derived state against its source (protocol/env/amount.h).
+  void check_state() const;
+
  private:
   // Returns the state that the acceptor's rules need for position `p`.  Requires: the record at `p`
   // is not only on the disk.
@@ -319,7 +323,7 @@ class Replica {
   CommitQueue commits_;
   Event progress_;
   std::optional<Position> begin_pending_;
-  std::size_t reads_in_flight_ = 0;
+  Amount reads_in_flight_{options_.reads_in_flight_max};
   // The fetches that wait for their turn to read from the disk.  Empty unless `reads_in_flight_max`
   // reads are in flight.
   std::vector<std::pair<Asker, FetchRequest>> waiting_fetches_;

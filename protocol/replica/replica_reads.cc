@@ -19,19 +19,18 @@ void Replica::on_fetch(const Asker& asker, const FetchRequest& request) {
   const Metadata& metadata = image_.metadata();
   const bool is_empty = metadata.status == Status::kEmpty && !metadata.is_rebuilt_empty();
   if (is_empty || request.to < request.from) return;
-  const std::size_t held = reads_in_flight_ + waiting_fetches_.size();
+  const std::size_t held = reads_in_flight() + waiting_fetches_.size();
   if (held >= std::max(options_.reads_in_flight_max, kFetchesOfARound)) return;
   waiting_fetches_.emplace_back(asker, request);
   serve_waiting_fetches();
 }
 
 void Replica::serve_waiting_fetches() {
-  if (waiting_fetches_.empty() || reads_in_flight_ >= options_.reads_in_flight_max) return;
-  ++reads_in_flight_;
-  scheduler_.spawn([this, fetch = waiting_fetches_.front()] {
+  if (waiting_fetches_.empty() || reads_in_flight_.is_full()) return;
+  reads_in_flight_.add(1);
+  scheduler_.spawn_counted(&reads_in_flight_, [this, fetch = waiting_fetches_.front()] {
     serve_fetch(fetch.first, fetch.second);
-    HOLDFAST_CHECK(reads_in_flight_ > 0);
-    --reads_in_flight_;
+    reads_in_flight_.remove(1);
     serve_waiting_fetches();
   });
   waiting_fetches_.erase(waiting_fetches_.begin());
@@ -165,11 +164,11 @@ Replica::LearnedRange Replica::merge_learned(Position from, Position to, std::si
 }
 
 void Replica::with_record(Position p, std::function<void(std::optional<Action>)> serve) {
-  if (reads_in_flight_ >= options_.reads_in_flight_max) return;
-  ++reads_in_flight_;
-  scheduler_.spawn([this, p, serve = std::move(serve)] {
+  if (reads_in_flight_.is_full()) return;
+  reads_in_flight_.add(1);
+  scheduler_.spawn_counted(&reads_in_flight_, [this, p, serve = std::move(serve)] {
     LearnedRange range = read_learned(p, p, 1);
-    --reads_in_flight_;
+    reads_in_flight_.remove(1);
     serve_waiting_fetches();
     // A truncation that is not durable yet would move `begin` past `p` before the reply could
     // leave, so the request is dropped.

@@ -17,6 +17,7 @@ MemberProcess::MemberProcess(
       server_ports_(parts.clients != nullptr ? std::make_unique<SimServerPorts>(ports) : nullptr),
       ports_(server_ports_ ? server_ports_->for_node() : ports),
       disk_(ports.disk),
+      tracer_(ports.tracer),
       eager_disk_(ports_.disk),
       non_voter_network_(ports.network, id, context.machines.life(id)),
       node_(parts.setup.options_of(id),
@@ -137,7 +138,7 @@ std::string MemberProcess::store_notes() const {
 }
 
 std::shared_ptr<ReplicaStore> MemberProcess::make_store(Files& files) {
-  auto store = parts_.setup.make_store(id_, files);
+  auto store = parts_.setup.make_store(id_, files, &tracer_);
   store_ = dynamic_cast<storage::RepairingStore*>(store.get());
   // Without syncs of directories, a power loss can destroy what the store has reported as durable.
   // So the store's durable state is not checked in such runs.
@@ -169,6 +170,12 @@ void MemberProcess::on_stopped(const StoreError& error) {
         disk_.submit(
             Lane::kFree, [] {}, close);
       });
+}
+
+void MemberProcess::check_state() const {
+  node_.check_state();
+  if (store_ != nullptr) store_->check_state();
+  if (server_ && phase_ == Phase::kRunning) server_->check_state();
 }
 
 void MemberProcess::follow_members() {

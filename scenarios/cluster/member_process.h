@@ -71,6 +71,8 @@ class MemberProcess final : public Process {
   // Returns the store's notes on the data that it left out when it was opened.
   std::string store_notes() const;
 
+  void check_state() const;
+
  private:
   enum class Phase : std::uint8_t {
     kRunning,
@@ -94,6 +96,8 @@ class MemberProcess final : public Process {
   const std::unique_ptr<SimServerPorts> server_ports_;
   Ports ports_;
   Disk& disk_;
+  // The machine's own tracer, which a disk job may still use after the process has ended.
+  Tracer& tracer_;
   EagerDisk eager_disk_;
   sim::SimNonVoterNetwork non_voter_network_;
   // `node_` owns the store.  Null if the store is in memory.

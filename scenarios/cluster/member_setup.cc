@@ -36,7 +36,9 @@ NodeOptions MemberSetup::options_of(NodeId id) const {
   return options;
 }
 
-std::shared_ptr<ReplicaStore> MemberSetup::make_store(NodeId id, Files& files) const {
+std::shared_ptr<ReplicaStore> MemberSetup::make_store(NodeId id,
+                                                      Files& files,
+                                                      Tracer* tracer) const {
   const ClusterOptions& cluster = context_.options;
   // As in production, the store keeps no more keys than the member needs.
   const std::size_t key_positions = options_of(id).key_positions;
@@ -58,6 +60,7 @@ std::shared_ptr<ReplicaStore> MemberSetup::make_store(NodeId id, Files& files) c
     durable = {.log_zeros = context_.world.disk(id).log_padding(),
                .syncs_directories = cluster.directory_sync != 0};
   }
+  if (tracer != nullptr) options.reach = [tracer](Point point) { tracer->reach(point); };
   // The RepairingStore below also writes the file STATE, as `holdfast init` does.  That file
   // matters only in runs that damage files, so other runs initialise the disk (boot 0) with a plain
   // store.
@@ -85,7 +88,7 @@ EarlierRelease::MachineContext MemberSetup::for_earlier_release(NodeId id, Files
 void MemberSetup::initialise(NodeId id, Files& files) const {
   HOLDFAST_REQUIRE(context_.machines.life(id) == 0, id);
   const ClusterOptions& cluster = context_.options;
-  const auto store = make_store(id, files);
+  const auto store = make_store(id, files, nullptr);
   const auto opened = store->open();
   HOLDFAST_CHECK(opened.has_value(), opened ? std::string() : opened.error().text);
   if (restored_) return restore(*restored_, options_of(id), *store);

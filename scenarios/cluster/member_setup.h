@@ -45,7 +45,7 @@ class MemberSetup {
 
   // These three are for the machine's present boot.
   NodeOptions options_of(NodeId id) const;
-  std::shared_ptr<ReplicaStore> make_store(NodeId id, Files& files) const;
+  std::shared_ptr<ReplicaStore> make_store(NodeId id, Files& files, Tracer* tracer) const;
   EarlierRelease::MachineContext for_earlier_release(NodeId id, Files& files) const;
 
   // Creates the member's log on its disk, as an operator does once before the first start.

@@ -150,6 +150,7 @@ class LogActor final : public explore::Actor {
     if (!sim::SimNonVoterNetwork::carries(frame)) {
       if (node_.options().keeps_marks && !node_.deaf_to(frame, Losses::kDisks)) clock_.hear(frame);
       node_.on_frame(frame);
+      node_.check_state();
       if (node_.holds_frames()) clock_.offer_alarm();
     } else if (const auto heard = lines_.hear(frame)) {
       node_.on_line(heard->line, heard->frame);

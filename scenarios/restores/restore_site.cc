@@ -255,6 +255,13 @@ std::unique_ptr<Process> RestoreSite::boot(NodeId id, const Ports& ports, Files&
   return std::make_unique<MemberProcess>(*this, id, ports, files);
 }
 
+void RestoreSite::check_state(NodeId id) {
+  const std::size_t index = sim::index_of(id);
+  if (index >= machines_.size() || machines_[index].node == nullptr) return;
+  machines_[index].node->check_state();
+  machines_[index].server->check_state();
+}
+
 void RestoreSite::power_failed(NodeId id) {
   if (id >= kNearClients) return;
   const std::uint64_t key = sim::KeyedRandom(plan_.world.seed).at("power").draw(boots_);

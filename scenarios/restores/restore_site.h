@@ -104,6 +104,7 @@ class RestoreSite final : private sim::NodeFactory, private sim::Observer {
 
   std::unique_ptr<Process> boot(NodeId id, const Ports& ports, Files& files) override;
   void power_failed(NodeId id) override;
+  void check_state(NodeId id) override;
 
   void wiped(NodeId) override {}
 

@@ -4,6 +4,8 @@
 #include <cstdint>
 #include <utility>
 
+#include "protocol/env/check.h"
+
 namespace holdfast::storage {
 
 using leveldb::Slice;
@@ -59,6 +61,7 @@ class FailStopEnv::TableReader final : public leveldb::RandomAccessFile {
 
   Status Read(std::uint64_t at, std::size_t bytes, Slice* result, char* scratch) const override {
     const Bytes table = table_.lock();
+    HOLDFAST_CHECK(table != nullptr || file_ != nullptr);
     if (!table) return file_->Read(at, bytes, result, scratch);
     // LevelDB must not see an error while it verifies the table that it has just written.  So a
     // failed read is tried once more, and if it fails again, the bytes come from the copy in
@@ -80,6 +83,7 @@ class FailStopEnv::TableReader final : public leveldb::RandomAccessFile {
 Status FailStopEnv::failure() const {
   if (!failed_) return Status::OK();
   const std::lock_guard lock(mutex_);
+  HOLDFAST_CHECK(!failure_.ok());
   return failure_;
 }
 

@@ -131,6 +131,7 @@ class LogContents {
   // zeros.  Both happen in this call, so that one sync makes both durable.
   int write(OpenFile& file, Part) {
     const std::size_t bytes = sectors_.waiting();
+    HOLDFAST_REQUIRE(bytes > 0);
     usual_ = usual_ == 0 ? bytes : (usual_ * 7 + bytes) / 8;
     if (const int error = sectors_.write(file); error != 0) return error;
     if (sectors_.end() <= size_) return 0;

@@ -213,6 +213,7 @@ void LogScanner::add(std::string_view block) {
 }
 
 std::size_t LogScanner::walk(std::string_view block, std::size_t base) {
+  HOLDFAST_REQUIRE(base % kLogBlockBytes == 0 && !scan_.damage, base);
   std::size_t offset = 0;
   while (offset < block.size() && !in_trailer(offset)) {
     // No written record begins with zeros, so the data of this block ends here.
@@ -307,6 +308,7 @@ void BatchReader::add(std::string_view bytes) {
 }
 
 void BatchReader::walk(std::string_view part) {
+  HOLDFAST_REQUIRE(offset_ % kLogBlockBytes + part.size() <= kLogBlockBytes, offset_, part.size());
   for (std::size_t at = 0; at + kHeaderBytes <= part.size();) {
     const Header header = header_at(part, at);
     const auto type = static_cast<RecordType>(header.type);

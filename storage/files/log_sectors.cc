@@ -48,12 +48,14 @@ std::string first_sector(Generation generation) {
 // Decodes the stamp, the tag at the start of a sector.  Returns the generation (the serial number
 // within this file) of the log that wrote the sector, or 0 if the stamp is damaged or unwritten.
 Generation generation_in_stamp(std::string_view stamp, std::uint64_t sector) {
+  HOLDFAST_REQUIRE(stamp.size() >= kStampBytes, stamp.size());
   const std::uint64_t value = little_endian(stamp.substr(0, kStampBytes)) * inverse(kFactor);
   return value >> 32 == static_cast<std::uint32_t>(sector) ? static_cast<Generation>(value) : 0;
 }
 
 // Returns true if the log with this generation has never written the sector.
 bool is_unwritten(std::string_view sector, std::uint64_t number, Generation generation) {
+  HOLDFAST_REQUIRE(sector.size() == kLogSectorBytes, sector.size());
   const Generation found = generation_in_stamp(sector, number);
   return found == 0 ? all_zeros(sector) : found < generation;
 }
@@ -185,6 +187,7 @@ void SectorWriter::append(std::string_view bytes) {
 
 int SectorWriter::write(OpenFile& file) {
   if (waiting_ == 0) return 0;
+  HOLDFAST_CHECK(at_ % kLogPageBytes == 0 && waiting_ < pages_.size(), at_, waiting_);
   const std::size_t used = pages_.size();
   pages_.resize((used + kLogPageBytes - 1) / kLogPageBytes * kLogPageBytes);
   const int error = file.write(at_, pages_);

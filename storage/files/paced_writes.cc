@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "protocol/env/check.h"
 #include "protocol/env/lowered_limits.h"
 
 namespace holdfast::storage {
@@ -18,6 +19,7 @@ int PacedWrites::wrote(OpenFile& file, std::uint64_t end) {
   const bool is_first = before_ == begun_;
   const int error = is_first ? 0 : file.write_back(before_, begun_, WriteBack::kFinish);
   before_ = std::exchange(begun_, end);
+  HOLDFAST_CHECK(before_ < begun_ && before_ % kPageBytes == 0, before_, begun_);
   return error != 0 ? error : file.write_back(before_, begun_, WriteBack::kBegin);
 }
 

@@ -4,6 +4,7 @@
 #include <string_view>
 #include <utility>
 
+#include "protocol/env/check.h"
 #include "protocol/env/lowered_limits.h"
 
 namespace holdfast::storage {
@@ -14,6 +15,7 @@ constexpr std::string_view kLogEnding = ".log";
 }  // namespace
 
 bool SpareLogs::keep(const std::string& log) {
+  HOLDFAST_REQUIRE(log.ends_with(kLogEnding), log);
   const std::string name = log.substr(0, log.size() - kLogEnding.size()) + ".dbtmp";
   {
     const std::lock_guard lock(mutex_);
@@ -43,6 +45,7 @@ bool SpareLogs::keep(const std::string& log) {
 }
 
 std::optional<SpareLogs::Spare> SpareLogs::take(const std::string& log) {
+  HOLDFAST_REQUIRE(log.ends_with(kLogEnding), log);
   const std::lock_guard lock(mutex_);
   const auto ready =
       std::ranges::find_if(kept_, [](const auto& kept) { return kept.second.has_value(); });

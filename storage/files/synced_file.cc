@@ -54,6 +54,7 @@ int SyncedFile::begin_log(const std::string& log) {
 
 // A new file gets its size at once, so that no later write needs space or changes its metadata.
 int SyncedFile::open() {
+  HOLDFAST_REQUIRE(file_ == nullptr && !path_.empty());
   std::uint64_t bytes = 0;
   int error = files_.open(path_, Opening::kKeep, &file_);
   if (error == 0) error = files_.size(path_, &bytes);

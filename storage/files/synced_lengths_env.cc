@@ -3,6 +3,8 @@
 #include <string_view>
 #include <utility>
 
+#include "protocol/env/check.h"
+
 namespace holdfast::storage {
 
 SyncedLengthsEnv::Lengths SyncedLengthsEnv::begin_watch() {
@@ -53,6 +55,7 @@ leveldb::Status SyncedLengthsEnv::NewWritableFile(const std::string& name,
     const std::lock_guard lock(mutex_);
     growing_[name] = written;
     if (is_manifest) {
+      HOLDFAST_CHECK(edits_.has_value(), name);
       edits_->add(std::exchange(unsynced_edits_, {}));
       lengths_.manifest = name;
       lengths_.manifest_bytes = written.bytes;

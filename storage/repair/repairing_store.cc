@@ -4,6 +4,8 @@
 #include <cerrno>
 #include <utility>
 
+#include "protocol/env/check.h"
+
 #include "storage/damage_note.h"
 #include "storage/repair/salvage.h"
 
@@ -66,11 +68,14 @@ StoreResult<Restored> RepairingStore::open_store() {
 }
 
 StoreResult<Restored> RepairingStore::open() {
+  HOLDFAST_REQUIRE(!is_open_);
   if (auto resumed = replacement_.resume(); !resumed) return tl::unexpected(resumed.error());
   findings_ = read_findings(env_.get(), path_);
   auto restored = open_or_rebuild();
   if (!restored) return restored;
   is_open_ = true;
+  if (const auto& rebuilt = opening_.rebuilt)
+    options_.reach(rebuilt->keeps_state ? Point::kRebuilt : Point::kRebuiltWithoutState);
   correct_times();
   is_repairing_ = replacement_.has_damaged();
   end_repair_if_due(restored->metadata);
@@ -121,6 +126,7 @@ StoreResult<void> RepairingStore::refuse_failing_device(StoreError::Cause cause)
 }
 
 StoreResult<void> RepairingStore::rebuild_store(const StoreError& damage) {
+  HOLDFAST_REQUIRE(repair_.rebuilds && !is_open_);
   if (options_.bypass_cache) options_.bypass_cache(true);
   auto rebuilt = salvage_and_copy(damage);
   if (options_.bypass_cache) options_.bypass_cache(false);
@@ -146,6 +152,7 @@ StoreResult<Rebuilt> RepairingStore::salvage_and_copy(const StoreError& damage) 
 }
 
 StoreResult<Rebuilt> RepairingStore::copy(const Salvage& salvage, const std::string& to) {
+  HOLDFAST_REQUIRE(to != path_, to);
   const auto records = salvage.records();
   const auto target = make_leveldb_store(files_, to, options_, durable_);
   auto rebuilt = target->open().and_then([&](const Restored&) {
@@ -179,6 +186,7 @@ StoreResult<void> RepairingStore::refuse_loss(const Salvage& salvage,
   const bool is_member = !left || left->status == Status::kVoting;
   const std::size_t needed = !rebuilt.keeps_state ? 3 : !rebuilt.lost.empty() ? 2 : 1;
   if (!is_member || members == 0 || members >= needed) return {};
+  options_.reach(Point::kRepairRefused);
   StoreError refusal = damage;
   // A wrong summary is a bug, which the size of the cluster must not hide.
   if (refusal.cause == StoreError::Cause::kNone) refusal.cause = StoreError::Cause::kTooFewMembers;
@@ -191,17 +199,20 @@ StoreResult<void> RepairingStore::refuse_loss(const Salvage& salvage,
 void RepairingStore::end_repair_if_due(const Metadata& metadata) {
   if (!is_repairing_ || !is_repaired(metadata)) return;
   is_repairing_ = false;
+  options_.reach(Point::kRepairEnded);
   remove_damaged();
 }
 
 // Removes the damaged original of a rebuilt store.  After an error that may be temporary, the next
 // write tries again.
 void RepairingStore::remove_damaged() {
+  HOLDFAST_REQUIRE(!is_repairing_);
   const int error = replacement_.remove_damaged();
   is_removal_due_ = error == EIO || error == ENOSPC || error == EMFILE || error == ENFILE;
 }
 
 StoreResult<void> RepairingStore::write(const WriteBatch& batch) {
+  HOLDFAST_REQUIRE(store_ != nullptr);
   auto written = store_->write(batch);
   if (written && is_removal_due_) remove_damaged();
   if (written && batch.metadata) end_repair_if_due(*batch.metadata);
@@ -226,6 +237,11 @@ StoreResult<bool> RepairingStore::free_below(Position bound,
 
 StoreResult<Scrubbed> RepairingStore::scrub(Position end, std::size_t bytes_max) {
   return store_->scrub(end, bytes_max);
+}
+
+void RepairingStore::check_state() const {
+  if (is_open_) store_->check_state();
+  HOLDFAST_CHECK(!is_removal_due_ || !is_repairing_);
 }
 
 }  // namespace holdfast::storage

@@ -77,6 +77,9 @@ class RepairingStore final : public ReplicaStore {
   // True from a rebuild until nothing is left to fetch or to recover.  Any thread may call it.
   bool is_repairing() const { return is_repairing_; }
 
+  // See LevelDbStore::check_state().
+  void check_state() const;
+
  private:
   StoreResult<Restored> open_store();
   StoreResult<Restored> open_or_rebuild();

@@ -15,6 +15,7 @@ import clang_tidy
 import documents
 import formatting
 import headers
+import limits
 import literals
 import mutant_files
 import rooms
@@ -29,6 +30,7 @@ CHECKS = {
     "layers": check_layers.check,
     "rooms": rooms.check,
     "rules": tidy.check,
+    "limits": limits.check,
     "documents": documents.check,
     "texts": literals.check,
     "mutants": mutant_files.check,

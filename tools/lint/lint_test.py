@@ -14,6 +14,7 @@ sys.path.insert(0, str(HERE))
 
 import check_layers  # noqa: E402
 import documents  # noqa: E402
+import limits  # noqa: E402
 import literals  # noqa: E402
 import mutant_files  # noqa: E402
 import replacements  # noqa: E402
@@ -309,6 +310,16 @@ class Trees(unittest.TestCase):
         files["storage/CMakeLists.txt"] += "# lost_too.cc\n"
         self.assertEqual(self.found(tidy.check, files),
                          {("storage/lost.cc", "dead-file"), ("storage/CMakeLists.txt", "dead-code")})
+
+    def test_a_limit_is_lowered_or_listed(self):
+        header = {"storage/shelf.h": "constexpr std::size_t kBooksMax = 9;\n"}
+        lowered = {"storage/shelf.cc": '#include "storage/shelf.h"\nAmount a{Limit::kBooks, kBooksMax};\n'}
+        elsewhere = {"storage/desk.cc": "Amount a{Limit::kBooks, kBooksMax};\n"}
+        listed = {limits.TABLE: "# A format.\nstorage/shelf.h kBooksMax\n"}
+        self.assertEqual(self.found(limits.check, header | elsewhere), {("storage/shelf.h", "limit")})
+        self.assertEqual(self.found(limits.check, header | lowered), set())
+        self.assertEqual(self.found(limits.check, header | listed), set())
+        self.assertEqual(self.found(limits.check, header | lowered | listed), {(limits.TABLE, "limit")})
 
     def test_header_nobody_includes(self):
         files = dict(CLEAN)
