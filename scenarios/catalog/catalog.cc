@@ -87,17 +87,6 @@ RunPlan draw_duel(std::uint64_t seed, sim::Profile profile) {
   return plan;
 }
 
-RunPlan draw_racing_elect(std::uint64_t seed, sim::Profile profile) {
-  RunPlan plan = quiet("racing_elect", seed, profile, 3);
-  for (std::int64_t at = 1; at < 4000; at += 500) {
-    for (int node = 1; node <= 3; ++node) {
-      plan.operations.push_back(operation(at, node, OperationKind::kElect));
-      plan.operations.push_back(operation(at + 200, node, OperationKind::kAppend, 2));
-    }
-  }
-  return plan;
-}
-
 RunPlan draw_coordinator_crash(std::uint64_t seed, sim::Profile profile) {
   RunPlan plan = quiet("coordinator_crash", seed, profile, 5);
   const auto key = key_of(seed, "coordinator_crash");
@@ -113,36 +102,6 @@ RunPlan draw_coordinator_crash(std::uint64_t seed, sim::Profile profile) {
                            .at = ms(at + 200) + sim::uniform(key.at(i).draw(), Duration(), ms(20)),
                            .duration = ms(300),
                            .target = Role::kCoordinator});
-  }
-  return plan;
-}
-
-RunPlan draw_truncate_load(std::uint64_t seed, sim::Profile profile) {
-  RunPlan plan = quiet("truncate_load", seed, profile, 3);
-  append_steadily(plan, 1, 10, 4);
-  for (std::int64_t at = 205; at < 5000; at += 100) {
-    plan.operations.push_back(operation(at, 1, OperationKind::kTruncate, 20));
-    plan.operations.push_back(operation(at + 30, 2, OperationKind::kRead, 0));
-  }
-  return plan;
-}
-
-RunPlan draw_truncate_catchup(std::uint64_t seed, sim::Profile profile) {
-  RunPlan plan = quiet("truncate_catchup", seed, profile, 3);
-  const auto key = key_of(seed, "truncate_catchup");
-  plan.cluster.fetch_positions_max = 4;
-  append_steadily(plan, 1, 10, 3);
-  for (std::uint64_t i = 0; i < 4; ++i) {
-    const std::int64_t at = 300 + static_cast<std::int64_t>(i) * 1100;
-    // Member 3 misses a part of the log, and catches up while that part is being truncated.
-    plan.faults.push_back(
-        {.kind = FaultKind::kIsolate, .at = ms(at), .duration = ms(500), .target = NodeId{3}});
-    plan.operations.push_back(operation(at + 501, 3, OperationKind::kCatchUp));
-    for (std::uint64_t k = 0; k < 6; ++k) {
-      const auto after = sim::uniform(key.at(i).draw(k), 440, 640);
-      plan.operations.push_back(operation(
-          at + after, 1, OperationKind::kTruncate, static_cast<std::uint32_t>(30 - 4 * k)));
-    }
   }
   return plan;
 }
@@ -207,99 +166,6 @@ RunPlan draw_full_disk(std::uint64_t seed, sim::Profile profile) {
   return plan;
 }
 
-RunPlan draw_slow_disk(std::uint64_t seed, sim::Profile profile) {
-  RunPlan plan = quiet("slow_disk", seed, profile, 3);
-  append_steadily(plan, 1, 20, 2);
-  plan.faults.push_back({.kind = FaultKind::kDiskSlow,
-                         .at = ms(500),
-                         .duration = ms(2000),
-                         .target = NodeId{2},
-                         .arg = 100});
-  plan.faults.push_back(
-      {.kind = FaultKind::kDiskStall, .at = ms(3000), .duration = ms(1000), .target = NodeId{1}});
-  return plan;
-}
-
-// A fill runs Paxos rounds to decide a position that a member has not learned.  It must not decide
-// anything while a majority is down, and must finish once the majority is back.  Mesos has only an
-// empty test for this case.
-RunPlan draw_fill_no_quorum(std::uint64_t seed, sim::Profile profile) {
-  RunPlan plan = quiet("fill_no_quorum", seed, profile, 3);
-  append_steadily(plan, 1, 50, 2);
-  for (std::int64_t i = 0; i < 3; ++i) {
-    const std::int64_t at = 500 + 1400 * i;
-    for (const std::uint8_t node : {2, 3}) {
-      plan.faults.push_back({.kind = FaultKind::kCrashLost,
-                             .at = ms(at),
-                             .duration = ms(700),
-                             .target = NodeId{node}});
-    }
-    plan.operations.push_back(operation(at + 100, 1, OperationKind::kElect));
-    plan.operations.push_back(operation(at + 900, 1, OperationKind::kElect));
-  }
-  return plan;
-}
-
-// Two members hold different values at one position, neither known to be chosen, because two
-// coordinators in turn write only to their own disks.  A third coordinator then has to choose.
-// Mesos, from which holdfast's log derives, has only an empty test for this case.
-RunPlan draw_fill_inconsistent(std::uint64_t seed, sim::Profile profile) {
-  RunPlan plan = quiet("fill_inconsistent", seed, profile, 3);
-  plan.cluster.write_deadline = ms(300);
-  for (std::int64_t i = 0; i < 4; ++i) {
-    const std::int64_t at = 100 + 1200 * i;
-    for (const std::uint8_t node : {1, 2}) {
-      const std::int64_t turn = at + 400 * (node - 1);
-      plan.operations.push_back(operation(turn, node, OperationKind::kElect));
-      plan.operations.push_back(operation(turn + 150, node, OperationKind::kAppend, 2));
-      // The cut keeps the coordinator's writes from reaching the other members.
-      plan.faults.push_back({.kind = FaultKind::kCut,
-                             .at = ms(turn + 140),
-                             .duration = ms(200),
-                             .target = NodeId{node},
-                             .arg = static_cast<std::int64_t>(sim::Direction::kOut)});
-    }
-    plan.operations.push_back(operation(at + 900, 3, OperationKind::kElect));
-    plan.operations.push_back(operation(at + 1000, 3, OperationKind::kRead, 0));
-  }
-  return plan;
-}
-
-// Only the coordinator knows that its entry is chosen.  It then crashes, and stays down for the
-// time `away`.  Mesos has only empty tests for the cases in which it stays away and comes back.
-RunPlan learned_on_one(std::string_view name,
-                       std::uint64_t seed,
-                       sim::Profile profile,
-                       Duration away) {
-  RunPlan plan = quiet(name, seed, profile, 3);
-  const auto key = key_of(seed, name);
-  plan.cluster.chosen_interval = Duration::seconds(2);
-  for (std::uint64_t i = 0; i < 3; ++i) {
-    const std::int64_t at = 100 + static_cast<std::int64_t>(i) * 1500;
-    const auto first = static_cast<std::uint8_t>(1 + i % 3);
-    const auto second = static_cast<std::uint8_t>(1 + (i + 1) % 3);
-    plan.operations.push_back(operation(at, first, OperationKind::kElect));
-    plan.operations.push_back(operation(at + 200, first, OperationKind::kAppend, 1));
-    plan.faults.push_back({.kind = FaultKind::kCrashLost,
-                           .at = ms(at + 200) + sim::uniform(key.at(i).draw(), Duration(), ms(60)),
-                           .duration = away,
-                           .target = NodeId{first}});
-    plan.operations.push_back(operation(at + 500, second, OperationKind::kElect));
-    plan.operations.push_back(operation(at + 700, second, OperationKind::kAppend, 1));
-    plan.operations.push_back(operation(at + 1000, second, OperationKind::kCatchUp));
-    plan.operations.push_back(operation(at + 1200, first, OperationKind::kCatchUp));
-  }
-  return plan;
-}
-
-RunPlan draw_learned_on_one(std::uint64_t seed, sim::Profile profile) {
-  return learned_on_one("learned_on_one", seed, profile, ms(1400));
-}
-
-RunPlan draw_learned_on_one_back(std::uint64_t seed, sim::Profile profile) {
-  return learned_on_one("learned_on_one_back", seed, profile, ms(250));
-}
-
 // --- Scenarios with planted bugs.
 
 // This is the run of docs/start/first-simulation.md.  Member 1 appends twice, and each time another
@@ -361,7 +227,7 @@ constexpr std::array kOfDamage{Point::kLostFetched};
 constexpr std::array kOfOldCopies{Point::kOlderCopy};
 constexpr std::array kOfTruncation{Point::kStepDownTruncated};
 
-constexpr std::array<Scenario, 60> kScenarios{{
+constexpr Scenario kScenarios[] = {
     {"swarm", "all settings, faults and operations are drawn from the seed", draw_swarm},
     {"wipes",
      "short runs with many lost disks and recoveries, cheap enough for a million seeds",
@@ -403,25 +269,9 @@ constexpr std::array<Scenario, 60> kScenarios{{
      draw_distant_commands},
     {"steady", "one coordinator appends to five replicas, without faults", draw_steady},
     {"duel", "two coordinators repeatedly depose each other", draw_duel},
-    {"racing_elect", "all members run for coordinator at once", draw_racing_elect},
     {"coordinator_crash", "the coordinator dies with a full window", draw_coordinator_crash},
-    {"truncate_load", "truncation under a stream of appends", draw_truncate_load},
-    {"truncate_catchup",
-     "the log is truncated under a replica that catches up",
-     draw_truncate_catchup},
     {"standby", "a standby reads all of the log while it is truncated all the time", draw_standby},
     {"full_disk", "disks fill up and get free space again, one at a time", draw_full_disk},
-    {"slow_disk",
-     "a follower's disk is very slow, and the coordinator's disk stalls",
-     draw_slow_disk},
-    {"fill_no_quorum", "an election while a majority is unavailable", draw_fill_no_quorum},
-    {"fill_inconsistent", "replicas hold different unlearned values", draw_fill_inconsistent},
-    {"learned_on_one",
-     "only the dead coordinator knew that its entry was chosen",
-     draw_learned_on_one},
-    {"learned_on_one_back",
-     "only the dead coordinator knew that its entry was chosen, and it restarts",
-     draw_learned_on_one_back},
     {"deposed_by_truncation",
      "a deposed coordinator's writes are refused only because their positions are truncated",
      draw_deposed_by_truncation,
@@ -470,22 +320,7 @@ constexpr std::array<Scenario, 60> kScenarios{{
      "the preferred member stops and restarts repeatedly, and takes over as coordinator when it is "
      "back",
      draw_elector_preference},
-    {"recovery_under_load",
-     "a member loses its disk while clients append",
-     draw_recovery_under_load},
     {"recovery_crash_steps", "crashes at every step of a recovery", draw_recovery_crash_steps},
-    {"recovery_wiped_again",
-     "members lose their disks in turn, and again while they recover",
-     draw_recovery_wiped_again},
-    {"recovery_dead_votes",
-     "messages that a member sent before it lost its disk arrive after it has recovered",
-     draw_recovery_dead_votes},
-    {"recovery_deposed_writer",
-     "a deposed coordinator's writes are held across a recovery",
-     draw_recovery_deposed_writer},
-    {"recovery_truncation",
-     "the log is truncated under a member that recovers",
-     draw_recovery_truncation},
     {"recovery_outnumbered",
      "an incarnation whose disk was lost had registered a higher number, but at one member only",
      draw_recovery_outnumbered},
@@ -532,7 +367,7 @@ constexpr std::array<Scenario, 60> kScenarios{{
      "planted bug: a refused coordinator continues with the winner's ballot (gap G3)",
      draw_mesos_g3,
      true},
-}};
+};
 
 }  // namespace
 

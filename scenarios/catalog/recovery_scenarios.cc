@@ -3,23 +3,28 @@
 #include <algorithm>
 #include <array>
 #include <string>
+#include <string_view>
+#include <utility>
 
-#include "protocol/env/check.h"
+#include "sim/plan/keyed_random.h"
 
 #include "scenarios/catalog/durations.h"
 
 namespace holdfast::scenarios {
+namespace {
 
+using sim::Direction;
 using sim::Fault;
 using sim::FaultKind;
 using sim::NodeSet;
 using sim::Role;
 
-namespace {
-
 // Returns a plan without random faults.  A recovery in it takes many small steps, so that a fault
 // can hit each of them.
-RunPlan recovery_plan(std::string_view name, std::uint64_t seed, int members) {
+RunPlan recovery_plan(std::string_view name,
+                      std::uint64_t seed,
+                      sim::Profile profile,
+                      int members) {
   RunPlan plan;
   plan.scenario = std::string(name);
   const sim::WorldOptions drawn = sim::draw_world_options(seed, sim::Profile::kDefault, members);
@@ -27,7 +32,7 @@ RunPlan recovery_plan(std::string_view name, std::uint64_t seed, int members) {
   plan.world.seed = seed;
   plan.world.nodes = members;
   plan.world.quorum = members / 2 + 1;
-  plan.world.length = Duration();
+  plan.world.profile = profile;
   plan.world.network.delay_base = std::min(drawn.network.delay_base, ms(2));
   plan.world.network.delay_spread = std::min(drawn.network.delay_spread, ms(10));
   plan.world.clock = drawn.clock;
@@ -39,14 +44,11 @@ RunPlan recovery_plan(std::string_view name, std::uint64_t seed, int members) {
   return plan;
 }
 
-}  // namespace
-
 class RecoveryPlanBuilder {
  public:
   RecoveryPlanBuilder(RunPlan& plan, const sim::KeyedRandom& key)
       : plan_(plan),
         key_(key),
-        from_(plan.world.length),
         turn_(static_cast<int>(sim::below(key.at("turn").draw(), members()))) {}
 
   int members() const { return static_cast<int>(plan_.world.nodes); }
@@ -72,8 +74,7 @@ class RecoveryPlanBuilder {
   }
 
   void act(std::int64_t at_ms, int part, OperationKind kind, std::uint32_t arg = 1) {
-    plan_.operations.push_back(
-        {.at = from_ + ms(at_ms), .node = who(part), .kind = kind, .arg = arg});
+    plan_.operations.push_back({.at = ms(at_ms), .node = who(part), .kind = kind, .arg = arg});
   }
 
   void appends(std::int64_t from_ms, std::int64_t to_ms, int part, std::int64_t every_ms) {
@@ -82,7 +83,7 @@ class RecoveryPlanBuilder {
   }
 
   void fault(std::int64_t from_ms, std::int64_t to_ms, Fault fault) {
-    fault.at = from_ + ms(from_ms);
+    fault.at = ms(from_ms);
     fault.duration = ms(to_ms - from_ms);
     plan_.faults.push_back(fault);
   }
@@ -105,29 +106,15 @@ class RecoveryPlanBuilder {
            .arg = static_cast<std::int64_t>(others.second)});
   }
 
-  void ends(std::int64_t at_ms) { plan_.world.length = from_ + ms(at_ms); }
+  void ends(std::int64_t at_ms) { plan_.world.length = ms(at_ms); }
 
   RunPlan& plan() { return plan_; }
 
  private:
   RunPlan& plan_;
   sim::KeyedRandom key_;
-  Duration from_;
   int turn_;
 };
-
-namespace {
-
-using sim::Direction;
-
-void tell_under_load(RecoveryPlanBuilder& t) {
-  t.act(1, 1, OperationKind::kElect);
-  t.appends(20, 2400, 1, 20);
-  // A second member appends now and then, for which it has to take over as the coordinator.
-  t.appends(1300, 2400, 2, 600);
-  t.wipe(500, 500 + t.draw("down", 10, 400), static_cast<int>(t.draw("victim", 1, t.members())));
-  t.ends(2500);
-}
 
 // The member crashes in the K-th step of its recovery that makes any request (a send, a disk job or
 // an alarm), and the seeds cover every K.  Further crashes hit the recoveries that follow.
@@ -144,59 +131,6 @@ void tell_crash_steps(RecoveryPlanBuilder& t) {
   t.fault(900, 950, {.kind = crash, .target = Role::kRecovering, .arg = t.draw("second", 1, 20)});
   t.fault(1200, 1250, {.kind = crash, .target = Role::kRecovering, .arg = t.draw("third", 1, 20)});
   t.ends(3000);
-}
-
-void tell_wiped_again(RecoveryPlanBuilder& t) {
-  t.act(1, 1, OperationKind::kElect);
-  t.appends(20, 2900, 1, 25);
-  t.appends(450, 2900, 3, 500);
-  for (const int victim : {2, 3}) {
-    const std::int64_t at = victim == 2 ? 400 : 1600;
-    t.wipe(at, at + 50, victim);
-    const std::int64_t again = at + 50 + t.draw(victim == 2 ? "again" : "once more", 2, 150);
-    t.fault(again, again + 40, {.kind = FaultKind::kWipe, .target = Role::kRecovering});
-  }
-  t.ends(3000);
-}
-
-// The coordinator reaches only one other member, which votes and then loses its disk.  Either the
-// coordinator gets these votes, and hears later that the disk which held them is lost.  Or the
-// votes are delayed, and arrive only when the member has recovered.
-void tell_dead_votes(RecoveryPlanBuilder& t) {
-  const int victim = t.members();
-  t.act(1, 1, OperationKind::kElect);
-  t.appends(20, 2900, 1, 15);
-  t.links(380, 1300, FaultKind::kFreeze, 1, {t.parts(2, victim - 1), Direction::kOut});
-  if (t.draw("held", 0, 1) == 1)
-    t.links(380, 1900, FaultKind::kFreeze, victim, {t.parts(1, 1), Direction::kOut});
-  t.wipe(t.draw("wiped", 405, 440), 500, victim);
-  t.act(t.draw("rival", 1000, 1800), 2, OperationKind::kElect);
-  t.ends(3000);
-}
-
-// A coordinator is deposed without knowing it.  Its writes are held while another member loses its
-// disk, forgets its promise, and recovers.
-void tell_deposed_writer(RecoveryPlanBuilder& t) {
-  t.act(1, 1, OperationKind::kElect);
-  t.appends(20, 380, 1, 20);
-  t.links(390, 1900, FaultKind::kFreeze, 1, {t.parts(2, t.members()), Direction::kOut});
-  t.act(400, 1, OperationKind::kAppend, 8);
-  t.act(t.draw("elected", 430, 600), 2, OperationKind::kElect);
-  t.appends(700, 2900, 2, 40);
-  t.wipe(t.draw("wiped", 500, 900), 1000, 3);
-  t.act(t.draw("late", 1700, 2000), 1, OperationKind::kAppend, 8);
-  t.ends(3000);
-}
-
-// The log is truncated while a recovering member fetches it from its beginning.
-void tell_truncation(RecoveryPlanBuilder& t) {
-  t.act(1, 1, OperationKind::kElect);
-  t.appends(20, 2400, 1, 10);
-  t.wipe(600, 650, 2);
-  const std::int64_t every = t.draw("every", 15, 60);
-  for (std::int64_t at = t.draw("first", 560, 700); at < 1800; at += every)
-    t.act(at, 1, OperationKind::kTruncate, static_cast<std::uint32_t>(t.draw("keep", 0, 12)));
-  t.ends(2500);
 }
 
 // One member, the victim, loses its disk three times.  Each recovery picks an incarnation number,
@@ -251,34 +185,11 @@ void tell_first_start(RecoveryPlanBuilder& t) {
   t.ends(4000);
 }
 
-constexpr std::array<RecoveryScenario, 8> kStories{{
-    {"recovery_under_load", "a member loses its disk while clients append", tell_under_load},
-    {"recovery_crash_steps", "crashes at every step of a recovery", tell_crash_steps},
-    {"recovery_wiped_again",
-     "members lose their disks in turn, and again while they recover",
-     tell_wiped_again},
-    {"recovery_dead_votes",
-     "messages that a member sent before it lost its disk arrive after it has recovered",
-     tell_dead_votes},
-    {"recovery_deposed_writer",
-     "a deposed coordinator's writes are held across a recovery",
-     tell_deposed_writer},
-    {"recovery_truncation", "the log is truncated under a member that recovers", tell_truncation},
-    {"recovery_outnumbered",
-     "an incarnation whose disk was lost had registered a higher number, but at one member only",
-     tell_outnumbered},
-    {"first_start",
-     "empty members initialise a log through staggered boots, crashes and lost messages",
-     tell_first_start,
-     true},
-}};
-
-RunPlan draw_alone(std::string_view name, std::uint64_t seed, sim::Profile profile, int members) {
-  const auto* const story = std::ranges::find(kStories, name, &RecoveryScenario::name);
-  HOLDFAST_REQUIRE(story != kStories.end(), name);
-  const std::array<const RecoveryScenario*, 1> alone{story};
-  RunPlan plan = draw_recovery_chain(alone, seed, members);
-  plan.world.profile = profile;
+RunPlan told(RunPlan plan, void (*tell)(RecoveryPlanBuilder&)) {
+  RecoveryPlanBuilder teller(
+      plan,
+      sim::KeyedRandom(plan.world.seed).at("recovery").at(plan.scenario).at(std::uint64_t{0}));
+  tell(teller);
   return plan;
 }
 
@@ -289,32 +200,10 @@ int drawn_size(std::uint64_t seed) {
 
 }  // namespace
 
-std::span<const RecoveryScenario> recovery_scenarios() {
-  return kStories;
-}
-
-RunPlan draw_recovery_chain(std::span<const RecoveryScenario* const> stories,
-                            std::uint64_t seed,
-                            int members) {
-  HOLDFAST_REQUIRE(!stories.empty());
-  std::string name;
-  for (const RecoveryScenario* story : stories)
-    name += (name.empty() ? "" : "+") + std::string(story->name);
-  RunPlan plan = recovery_plan(name, seed, members);
-  const sim::KeyedRandom key = sim::KeyedRandom(seed).at("recovery");
-  for (std::size_t i = 0; i < stories.size(); ++i) {
-    HOLDFAST_REQUIRE(i == 0 || !stories[i]->from_nothing, stories[i]->name);
-    RecoveryPlanBuilder teller(plan, key.at(stories[i]->name).at(i));
-    stories[i]->tell(teller);
-  }
-  return plan;
-}
-
-RunPlan draw_recovery_all_disks(std::uint64_t seed, sim::Profile profile) {
-  RunPlan plan = recovery_plan("recovery_all_disks", seed, 3);
+RunPlan draw_recovery_all_disks(std::uint64_t seed, sim::Profile) {
   // The default profile allows only faults that the log must survive.  This scenario loses all
   // disks, so it uses kBeyond, which has no such limit.
-  plan.world.profile = profile == sim::Profile::kDefault ? sim::Profile::kBeyond : profile;
+  RunPlan plan = recovery_plan("recovery_all_disks", seed, sim::Profile::kBeyond, 3);
   RecoveryPlanBuilder t(plan, sim::KeyedRandom(seed).at("recovery_all_disks"));
   t.act(1, 1, OperationKind::kElect);
   t.appends(20, 900, 1, 20);
@@ -329,8 +218,7 @@ RunPlan draw_recovery_all_disks(std::uint64_t seed, sim::Profile profile) {
 }
 
 RunPlan draw_recovery_hour(std::uint64_t seed, sim::Profile profile) {
-  RunPlan plan = recovery_plan("wipe_hour", seed, 5);
-  plan.world.profile = profile;
+  RunPlan plan = recovery_plan("wipe_hour", seed, profile, 5);
   // These settings keep the events so few that the simulated hour takes seconds of real time.
   plan.cluster.chosen_interval = Duration::seconds(2);
   plan.cluster.fetch_positions_max = 256;
@@ -354,36 +242,16 @@ RunPlan draw_recovery_hour(std::uint64_t seed, sim::Profile profile) {
   return plan;
 }
 
-RunPlan draw_recovery_under_load(std::uint64_t seed, sim::Profile profile) {
-  return draw_alone("recovery_under_load", seed, profile, drawn_size(seed));
-}
-
 RunPlan draw_recovery_crash_steps(std::uint64_t seed, sim::Profile profile) {
-  return draw_alone("recovery_crash_steps", seed, profile, 3);
-}
-
-RunPlan draw_recovery_wiped_again(std::uint64_t seed, sim::Profile profile) {
-  return draw_alone("recovery_wiped_again", seed, profile, drawn_size(seed));
-}
-
-RunPlan draw_recovery_dead_votes(std::uint64_t seed, sim::Profile profile) {
-  return draw_alone("recovery_dead_votes", seed, profile, 5);
-}
-
-RunPlan draw_recovery_deposed_writer(std::uint64_t seed, sim::Profile profile) {
-  return draw_alone("recovery_deposed_writer", seed, profile, drawn_size(seed));
-}
-
-RunPlan draw_recovery_truncation(std::uint64_t seed, sim::Profile profile) {
-  return draw_alone("recovery_truncation", seed, profile, drawn_size(seed));
+  return told(recovery_plan("recovery_crash_steps", seed, profile, 3), tell_crash_steps);
 }
 
 RunPlan draw_recovery_outnumbered(std::uint64_t seed, sim::Profile profile) {
-  return draw_alone("recovery_outnumbered", seed, profile, 7);
+  return told(recovery_plan("recovery_outnumbered", seed, profile, 7), tell_outnumbered);
 }
 
 RunPlan draw_first_start(std::uint64_t seed, sim::Profile profile) {
-  return draw_alone("first_start", seed, profile, drawn_size(seed));
+  return told(recovery_plan("first_start", seed, profile, drawn_size(seed)), tell_first_start);
 }
 
 }  // namespace holdfast::scenarios

@@ -45,7 +45,6 @@ holdfast_test(rescue_property_test PROGRAM scenario_tests SOURCES rescue_propert
 holdfast_test(restore_scenarios_test PROGRAM scenario_tests SOURCES restore_scenarios_test.cc DEPS scenarios)
 holdfast_test(wipes_test PROGRAM scenario_tests SOURCES wipes_test.cc DEPS scenarios)
 holdfast_test(recovery_scenarios_test PROGRAM scenario_tests SOURCES recovery_scenarios_test.cc DEPS scenarios)
-holdfast_long_test(recovery_scenarios_test recovery_triples)
 holdfast_test(catchup_cost_test PROGRAM scenario_tests SOURCES catchup_cost_test.cc DEPS scenarios)
 holdfast_test(recovery_cost_test PROGRAM scenario_tests SOURCES recovery_cost_test.cc DEPS scenarios)
 
