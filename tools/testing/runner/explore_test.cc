@@ -399,6 +399,33 @@ TEST_F(ExploreOwn, AsksInvariantsOfAllLiveInstances) {
   EXPECT_EQ(replay(simulation), 12) << said_;
 }
 
+TEST_F(ExploreOwn, CallsTheStateCheckOfAMachine) {
+  struct Checked final : StateMachine {
+    explicit Checked(Host&) {}
+
+    void run() override {}
+
+    void check_state() const {
+      if (calls > 1) throw std::logic_error("two calls are counted");
+    }
+
+    int calls = 0;
+  };
+
+  testing::Simulation<Checked> simulation("checked");
+  simulation
+      .call("act",
+            To::kAnyMember,
+            [](Checked& machine, Call& c) {
+              ++machine.calls;
+              c.outcome = Outcome::kOk;
+            })
+      .digest([](const Checked& machine) { return std::to_string(machine.calls); });
+  EXPECT_EQ(explore(simulation, "--members 1 --budget act=1"), 0) << said_;
+  EXPECT_EQ(explore(simulation, "--members 1 --budget act=2"), 12) << said_;
+  EXPECT_THAT(said_, HasSubstr("check_state() of member 1 throws: two calls are counted"));
+}
+
 TEST_F(ExploreOwn, FindsAStandbyThatDiffers) {
   const Simulation simulation = list_simulation(nullptr, [](List& l) {
     if (l.text == "<1>" && l.has_led) l.text += "!";
