@@ -89,6 +89,9 @@ std::vector<SettingLine> settings(const scenarios::Subject& subject) {
     std::getline(words, setting.help);
     all.push_back(std::move(setting));
   }
+  all.push_back({"transform",
+                 "some",
+                 "seeds that get more faults, other faults and long gaps: none, some or all"});
   return all;
 }
 
