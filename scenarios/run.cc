@@ -15,7 +15,6 @@
 #include "properties/safety/repaired.h"
 #include "scenarios/cluster/cluster.h"
 #include "scenarios/cluster/disk_room.h"
-#include "scenarios/cluster/feed_check.h"
 #include "scenarios/cluster/first_attempts.h"
 #include "scenarios/cluster/last_commands.h"
 #include "scenarios/cluster/recovery_watch.h"
@@ -101,8 +100,7 @@ class Run {
 
  private:
   void settle() {
-    end_changes();
-    feed_listeners();
+    await_health();
     if (!read_everything()) return;
     check_witnesses();
     check_original();
@@ -115,13 +113,18 @@ class Run {
     run_last_commands();
   }
 
+  // Waits until `late` returns no machine.  Objects with `text` if that does not happen.
+  template <typename Late>
+  void demand(const properties::PropertyInfo& property, Late late, const char* text) {
+    if (run_until([&] { return !late(); }, plan_.liveness_events_max) || !late()) return;
+    excuse_if_disks_were_lost();
+    if (!is_cut_short()) cluster_.judge_set().object(property, *late(), text);
+  }
+
   // Checks that the healed quorum alone can convert the member list to the current format.
   void check_migration() {
     const auto late = [&] { return cluster_.coordinator_with_older_list(core_); };
-    if (run_until([&] { return !late(); }, plan_.liveness_events_max) || !late()) return;
-    excuse_if_disks_were_lost();
-    if (!is_cut_short())
-      cluster_.judge_set().object(properties::kMigrated, *late(), "its list keeps an old format");
+    demand(properties::kMigrated, late, "its list keeps an old format");
   }
 
   // The later phases expect that no member stops, so all damage must be found before them.
@@ -140,10 +143,7 @@ class Run {
     const auto late = [&] { return cluster_.disks().repairs().in_repair(); };
     if (!late() || is_cut_short()) return;
     heal(core_ | all_members());
-    if (run_until([&] { return !late(); }, plan_.liveness_events_max)) return;
-    excuse_if_disks_were_lost();
-    if (!is_cut_short())
-      cluster_.judge_set().object(properties::kRepaired, *late(), "its repair does not end");
+    demand(properties::kRepaired, late, "its repair does not end");
   }
 
   void check_first_attempts() {
@@ -483,65 +483,12 @@ class Run {
     return met();
   }
 
-  // A change of the members that is in progress must end, or the coordinator must say what the
-  // change waits for.
-  void end_changes() {
-    if (plan_.cluster.newcomers == 0) return;
-    std::optional<NodeId> silent;
-    const auto explained = [&] {
-      silent.reset();
-      for_each_node(core_, [&](NodeId id) {
-        const Node* const node = cluster_.node(id);
-        if (node == nullptr || !node->is_ready() || !node->coordinating()) return;
-        const bool is_open = !node->members().describe().goal.empty();
-        if (is_open && node->change_waits_for().empty()) silent = id;
-      });
-      return !silent;
-    };
-    if (run_until(explained, plan_.liveness_events_max) || !silent || undecided_) return;
-    cluster_.judge_set().object(
-        properties::kProgress,
-        *silent,
-        "a membership change makes no progress, and does not report what it waits for");
-  }
-
-  // Checks that every listener (a replica without a vote) whose faults have ended gets the entries
-  // that the members without faults have now.
-  void feed_listeners() {
-    if (plan_.cluster.newcomers == 0) return;
-    Position end;
-    for_each_node(core_, [&](NodeId id) {
-      const Node* const node = cluster_.node(id);
-      if (node != nullptr && node->is_ready() && !node->listener().listens())
-        end = std::max(end, node->image().first_missing(Position{}));
-    });
-    const Node* behind = nullptr;
-    NodeId who;
-    const auto fed = [&] {
-      behind = nullptr;
-      for_each_node(core_, [&](NodeId id) {
-        const Node* const node = cluster_.node(id);
-        if (node == nullptr || !node->is_ready() || !node->listener().listens()) return;
-        if (node->image().first_missing(Position{}) >= end) return;
-        behind = node;
-        who = id;
-      });
-      return behind == nullptr;
-    };
-    const auto starves = [&] {
-      return !run_until(fed, plan_.liveness_events_max) && behind != nullptr && !undecided_;
-    };
-    if (!starves()) return;
-    if (are_places_taken(cluster_, core_, who)) {
-      heal(all_members());
-      if (!starves()) return;
-    }
-    cluster_.judge_set().object(
-        properties::kProgress,
-        who,
-        "a listener does not get the log: it has everything below " +
-            std::to_string(behind->image().first_missing(Position{}).value) + " of " +
-            std::to_string(end.value) + "; " + behind->listener().refused_for());
+  // Gives the judge `recovery_time` the time to see whether all that is unhealthy now ends.
+  void await_health() {
+    RecoveryWatch& watch = cluster_.recovery();
+    watch.mark();
+    demand(
+        properties::kProgress, [&] { return watch.ailing(); }, "it does not become healthy");
   }
 
   // Returns true if the machine runs an earlier release, or would boot one.

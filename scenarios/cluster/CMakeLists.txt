@@ -1,7 +1,7 @@
 # Members, listeners and clients in a simulated world.
 holdfast_layer(cluster
   HEADERS addresses.h application.h bad_requests.h certificates.h client_calls.h client_events.h client_pool.h cluster.h
-    cluster_clients.h conditions.h disk_room.h eager_disk.h feed_check.h
+    cluster_clients.h conditions.h disk_room.h eager_disk.h
     first_attempts.h foreign_frames.h former_client.h copies/heard_votes.h last_commands.h link_watch.h member_dial.h member_process.h member_setup.h
     copies/older_copies.h operator.h recovery_watch.h rollout.h rpc_client.h rpc_port.h copies/running_copy.h sim_server.h state_machines.h stream_dialer.h
     wanted_members.h
@@ -21,5 +21,5 @@ holdfast_layer(cluster
     NEXT_UNIT bad_requests.cc client_calls.cc client_pool.cc former_client.cc last_commands.cc operator.cc rpc_client.cc
     stream_dialer.cc
     # Judges.
-    NEXT_UNIT feed_check.cc first_attempts.cc recovery_watch.cc
+    NEXT_UNIT first_attempts.cc recovery_watch.cc
   DEPS catalog rpc sim_backups storage properties)

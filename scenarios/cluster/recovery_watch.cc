@@ -45,7 +45,18 @@ std::size_t size_of_entry(const Action* record) {
 void RecoveryWatch::disturb() {
   episodes_.clear();
   leader_.reset();
-  next_look_ = Instant();
+  next_look_ = marked_at_ = context_.world.now();
+}
+
+void RecoveryWatch::mark() {
+  look();
+  marked_at_ = context_.world.now();
+}
+
+std::optional<NodeId> RecoveryWatch::ailing() const {
+  for (const auto& [key, episode] : episodes_)
+    if (episode.since <= marked_at_) return key.second;
+  return std::nullopt;
 }
 
 void RecoveryWatch::on_event(const sim::TraceEvent& event) {
@@ -92,7 +103,7 @@ void RecoveryWatch::survey() {
   auto lists = context_.membership.lists_in_use();
   if (sound_ != running - broken || voters_ != voters - broken || lists_.empty() ||
       lists_.front().members != lists.front().members)
-    episodes_.clear();
+    disturb();
   lists_ = std::move(lists);
   running_ = running;
   sound_ = running - broken;
@@ -156,8 +167,8 @@ bool RecoveryWatch::has_noise() const {
 void RecoveryWatch::look() {
   const sim::World& world = context_.world;
   const Instant now = world.now();
-  next_look_ = now + kSurveyInterval;
   survey();
+  next_look_ = now + kSurveyInterval;
   const sim::NetworkOptions& network = world.options().network;
   bool is_hindered = context_.excuse.is_given() || !context_.has_default_profile() ||
                      (has_noise() && network.loss_ppm + network.corrupt_ppm > kHarmedPpmMax);
@@ -219,10 +230,22 @@ void RecoveryWatch::look_at_leader(NodeId leader) {
     if (!node(id).listener().listens()) {
       if ((voters_ & lists_.front().members).contains(id) && has_quorum(voters_, id))
         await_position(Ailment::kLag, id, learned_end(coordinator));
-    } else if (sound_ == running_ && linked_to(id, running_) == running_) {
+    } else if (can_be_fed(id)) {
       await_position(Ailment::kListenerLag, id, learned_end(coordinator));
     }
   });
+}
+
+// A listener may keep an upstream that is slow, and listeners that it cannot reach may take all
+// places at the machines that it can.  The operator may also have restricted its upstreams.
+bool RecoveryWatch::can_be_fed(NodeId listener) const {
+  const sim::NodeSet beyond = running_ - linked_to(listener, sound_);
+  if (!node(listener).listener().upstreams().empty())
+    return beyond.empty() &&
+           running_.size() == static_cast<int>(context_.machines.members().size());
+  const auto rivals = static_cast<std::size_t>((beyond - voters_).size());
+  return linked_to(listener, running_ - sound_).empty() && rivals < context_.options.feeds_max &&
+         has_quorum(voters_, listener);
 }
 
 void RecoveryWatch::look_at_machine(NodeId id) {

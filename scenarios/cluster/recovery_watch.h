@@ -40,6 +40,11 @@ class RecoveryWatch {
     if (context_.world.now() >= next_look_) look();
   }
 
+  // ailing() returns a machine with an ailment that it already had at the last mark() or change of
+  // the world.  It returns the id 0 for an ailment of the whole cluster.
+  void mark();
+  std::optional<NodeId> ailing() const;
+
   // Returns for how long the clients have reached a sound quorum and its coordinator.
   Duration reachable_for() const { return context_.world.now() - unreachable_at_; }
 
@@ -78,6 +83,7 @@ class RecoveryWatch {
   sim::NodeSet linked_to(NodeId id, sim::NodeSet others) const;
   void look_at_clients();
   void look_at_leader(NodeId leader);
+  bool can_be_fed(NodeId listener) const;
   void look_at_machine(NodeId id);
   void await_position(Ailment ailment, NodeId id, Position goal);
   void suffer(Ailment ailment, NodeId id, Position goal = {});
@@ -89,6 +95,7 @@ class RecoveryWatch {
   const ClusterContext context_;
   const DiskDamage& damage_;
   Instant next_look_;
+  Instant marked_at_;
   std::map<std::pair<Ailment, NodeId>, Episode> episodes_;
   std::array<std::optional<std::int64_t>, kAilments> worst_percent_;
   bool has_probe_ = false;
