@@ -175,6 +175,7 @@ void MemberProcess::on_stopped(const StoreError& error) {
 void MemberProcess::check_state() const {
   node_.check_state();
   if (store_ != nullptr) store_->check_state();
+  if (host_ && node_.is_ready()) parts_.state_machines->check_state(*host_);
   if (server_ && phase_ == Phase::kRunning) server_->check_state();
 }
 

@@ -37,6 +37,9 @@ class StateMachines : public sim::Observer {
   // In a run with clients: called when a member's state machine has been created.
   virtual void connect(Host&, protocol_server::Server&) {}
 
+  // Checks the derived state of a ready member's state machine (protocol/env/amount.h).
+  virtual void check_state(const Host&) const {}
+
   // If this is not null, the founders are restored from it.  May be called before begin().
   virtual const Backup* restored_from() const { return nullptr; }
 

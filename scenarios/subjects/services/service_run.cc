@@ -127,6 +127,11 @@ class ServiceRun final : public HostedRun {
     if (auto* const service = dynamic_cast<Replicator*>(host.machine())) server.serve(*service);
   }
 
+  void check_state(const Host& host) const override {
+    if (const auto* const service = dynamic_cast<const Replicator*>(host.machine()))
+      service->check_state(Activity::kBusy);
+  }
+
   const scenarios::Backup* restored_from() const override {
     return former_ == nullptr ? nullptr : &former_->backup;
   }
@@ -571,6 +576,11 @@ void ServiceRun::judge_end() {
   const bool is_sound = cluster_->judge_set().verdict().clean();
   const auto unmet = is_sound ? end_conditions_.first_unmet(records_->commands) : std::nullopt;
   is_over_ = lack.empty() && !unmet;
+  for (int i = 0; is_over_ && is_sound && i < cluster_->members(); ++i) {
+    const NodeId id = sim::node_at(static_cast<unsigned>(i));
+    if (cluster_->node(id) == nullptr || !cluster_->node(id)->is_ready()) continue;
+    if (const Replicator* const service = service_at(id)) service->check_state(Activity::kIdle);
+  }
   if (is_over_ || cluster_->world().now() < waits_since_ + kAnswerMax) return;
   if (!lack.empty()) return give_up(kCompacts, lack);
   if (unmet) give_up(unmet->condition.name, unmet->text, unmet->condition.site);
