@@ -520,6 +520,10 @@ void Scheduler::run() {
   engine_->run();
 }
 
+bool Scheduler::is_shut_down() const {
+  return engine_->is_shut_down();
+}
+
 void Scheduler::shut_down() {
   engine_->shut_down();
 }

@@ -99,6 +99,8 @@ class Engine {
   void run();
   void shut_down();
 
+  bool is_shut_down() const { return shut_down_; }
+
   // Inside a fiber, returns the time at which run() was called, so time does not advance while
   // fibers run.  Outside a fiber, reads the clock.
   Instant now() const { return current_ ? now_ : clock_.now(); }

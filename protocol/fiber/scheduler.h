@@ -69,6 +69,10 @@ class Scheduler {
   // caller, that stops the process.
   void shut_down();
 
+  // True once shut_down() has begun.  The ports may be gone by then, so a fiber that unwinds must
+  // not use them.
+  bool is_shut_down() const;
+
   // Returns the current time.  The time does not advance while a fiber runs.
   Instant now() const;
 

@@ -5,6 +5,8 @@
 #include <utility>
 #include <vector>
 
+#include "protocol/env/at_scope_end.h"
+
 #include "protocol/fiber/stack_note.h"
 
 namespace holdfast {
@@ -41,6 +43,9 @@ std::optional<BarrierReply> MemberBarrier::ask(Instant deadline) {
 std::optional<BarrierReply> MemberBarrier::ask_one(const std::string& address, Instant deadline) {
   const ConnectionId line = non_voter_channel_.call(address);
   asked_.try_emplace(line);
+  const AtScopeEnd hang_up([&] {
+    if (asked_.erase(line) != 0 && !w_.scheduler.is_shut_down()) non_voter_channel_.hang_up(line);
+  });
   non_voter_channel_.say(line, BarrierRequest{});
   const Instant now = w_.scheduler.now();
   const Duration patience =
@@ -61,8 +66,6 @@ std::optional<BarrierReply> MemberBarrier::ask_one(const std::string& address, I
   const auto found = asked_.find(line);
   if (found == asked_.end()) return std::nullopt;
   const std::optional<BarrierReply> reply = found->second;
-  asked_.erase(found);
-  non_voter_channel_.hang_up(line);
   return reply && reply->is_known ? reply : std::nullopt;
 }
 

@@ -7,7 +7,10 @@
 #include <optional>
 #include <string>
 
+#include "protocol/env/at_scope_end.h"
+
 #include "protocol/fiber/event.h"
+#include "protocol/fiber/scheduler.h"
 #include "protocol/members/non_voter_channel.h"
 
 namespace holdfast {
@@ -15,17 +18,21 @@ namespace holdfast {
 class StandingQuery {
  public:
   StandingQuery(Scheduler& scheduler, NonVoterChannel& channel)
-      : channel_(channel),
+      : scheduler_(scheduler),
+        channel_(channel),
         news_(scheduler) {}
 
   // Returns nullopt if no reply has come by `deadline`.  Call only from a fiber.
   std::optional<StandingReply> ask(const std::string& address, Instant deadline) {
     const ConnectionId line = channel_.call(address);
     const std::optional<StandingReply>& reply = replies_[line];
+    const AtScopeEnd hang_up([&] {
+      replies_.erase(line);
+      if (!scheduler_.is_shut_down()) channel_.hang_up(line);
+    });
     channel_.say(line, StandingRequest{});
     maybe(news_.await_until(deadline, [&] { return reply.has_value(); }));
-    channel_.hang_up(line);
-    return std::move(replies_.extract(line).mapped());
+    return reply;
   }
 
   void on_reply(ConnectionId line, const StandingReply& reply) {
@@ -42,6 +49,7 @@ class StandingQuery {
   }
 
  private:
+  Scheduler& scheduler_;
   NonVoterChannel& channel_;
   Event news_;
   std::map<ConnectionId, std::optional<StandingReply>> replies_;

@@ -509,6 +509,20 @@ TEST_F(LogTest, BarriersOfAListenerShareTheNextRequest) {
   EXPECT_EQ(requests, 4) << "in each of two rounds, one member asks the two others";
 }
 
+TEST_F(LogTest, ACancelledBarrierOfAListenerClosesItsConnection) {
+  Cluster cluster({.newcomers = 1});
+  ASSERT_TRUE(cluster.elect(1).ok());
+  ASSERT_TRUE(cluster.append(1, "a").ok());
+  idle(cluster);
+  const auto& lines = cluster.member(4).lines;
+  const std::size_t before = lines.connections();
+  Fiber waiting = start_barrier_to_cancel(cluster, 4, Duration::seconds(10));
+  ASSERT_EQ(lines.connections(), before + 1);
+  waiting.cancel();
+  cluster.node(4).on_alarm();
+  EXPECT_EQ(lines.connections(), before);
+}
+
 TEST_F(LogTest, ABarrierOnAnEmptyLogIsPassedAtOnce) {
   Cluster cluster;
   const auto end = barrier(cluster, 2);

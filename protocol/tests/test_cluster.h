@@ -321,6 +321,8 @@ class Cluster {
 
       void crash() { ends_.clear(); }
 
+      std::size_t connections() const { return ends_.size(); }
+
      private:
       Cluster& cluster_;
       NodeId self_;
