@@ -93,6 +93,7 @@ std::size_t RunPacker::put_new(std::span<const Written> rest) {
 std::size_t RunPacker::put_over(const StoredRecord& run,
                                 std::span<const Written> rest,
                                 Position bound) {
+  HOLDFAST_REQUIRE(!rest.empty() && run.positions.first <= rest.front().action->position);
   if (run_length(rest, run.positions.last, SIZE_MAX) == run.actions.size()) {
     put_together(rest.first(run.actions.size()));
     return run.actions.size();

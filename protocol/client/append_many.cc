@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "protocol/env/check.h"
 #include "protocol/env/lowered_limits.h"
 
 #include "protocol/model/run.h"
@@ -14,6 +15,7 @@ AppendPack::AppendPack(AppendRequest first, std::size_t bytes_max)
       room_(bytes_max - std::min(bytes_max, request_.entry->size())) {}
 
 bool AppendPack::add(const Payload& entry, IdempotencyKey key, std::optional<Position> after) {
+  HOLDFAST_REQUIRE(entry != nullptr);
   const std::size_t bytes = entry->size() + RunEntry::kOverheadMax;
   if (request_.count() == lowered(Limit::kPackEntries, kEntries) || bytes > room_ ||
       after != request_.after)
@@ -24,6 +26,7 @@ bool AppendPack::add(const Payload& entry, IdempotencyKey key, std::optional<Pos
 }
 
 decltype(Response::body) reply_of(std::vector<AppendOutcome> outcomes) {
+  HOLDFAST_REQUIRE(!outcomes.empty());
   const AppendOutcome& first = outcomes.front();
   const auto fails_alike = [&](const AppendOutcome& each) {
     return each.failed && *each.failed == *first.failed;

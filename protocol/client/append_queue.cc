@@ -355,6 +355,7 @@ void AppendQueue::abandon_if_unresponsive(Instant now) {
 }
 
 void AppendQueue::check_state() const {
+  route_.check_state();
   HOLDFAST_CHECK(next_to_send_ <= last_id_ + 1, next_to_send_, last_id_);
   for (const auto& [id, pending] : pending_) {
     HOLDFAST_CHECK(pending.sent || id >= next_to_send_, id, next_to_send_);

@@ -13,6 +13,7 @@
 
 #include "protocol/env/network.h"
 #include "protocol/env/random.h"
+#include "protocol/env/tracer.h"
 
 #include "protocol/client/options.h"
 #include "protocol/link/hello.h"
@@ -73,6 +74,9 @@ class Dialer {
   virtual Instant now() const = 0;
   virtual void sleep_until(Instant then) = 0;
   virtual Random& random() = 0;
+
+  // Reports a coverage point (protocol/model/points.h).  Only simulations count them.
+  virtual void reach(Point /*point*/) {}
 
   // Identifies the calling process.  It differs in the child of a fork().
   virtual std::uint64_t process() const { return 0; }

@@ -178,6 +178,7 @@ void Route::note_success() {
 }
 
 bool Route::begin_search(Instant now) {
+  HOLDFAST_CHECK(!has_searched_ || failing_since_.has_value());
   if (!failing_since_) failing_since_ = now;
   const Duration pause = has_searched_ ? options_.connect_deadline : Duration();
   if (now < *failing_since_ + (unanswered_ >= options_.members.size() ? pause : options_.silence))
@@ -186,6 +187,12 @@ bool Route::begin_search(Instant now) {
   failing_since_ = now;
   has_searched_ = true;
   return true;
+}
+
+void Route::check_state() const {
+  HOLDFAST_CHECK(target_ < options_.members.size(), target_, options_.members.size());
+  HOLDFAST_CHECK(connect_time_ >= options_.connect_deadline, connect_time_);
+  HOLDFAST_CHECK(!has_searched_ || failing_since_.has_value());
 }
 
 }  // namespace holdfast::protocol_client

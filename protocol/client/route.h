@@ -113,6 +113,8 @@ class Route {
   // Ends a run of failures, which may span several calls.
   void note_success();
 
+  void check_state() const;
+
  private:
   ClientOptions options_;
   Backoff backoff_;

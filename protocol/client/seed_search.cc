@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "protocol/client/causes.h"
+#include "protocol/model/points.h"
 
 namespace holdfast::protocol_client {
 namespace {
@@ -97,6 +98,7 @@ std::optional<ListOfMembers> SeedSearch::run(Dialer& dialer,
     if (votes && status->coordinator && !status->out_of_touch) break;
   }
   if (newest) refusal_.reset();
+  if (newest) dialer.reach(Point::kSearchFinds);
   failures_ = newest ? 0 : failures_ + 1;
   return newest;
 }

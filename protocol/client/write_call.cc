@@ -4,8 +4,11 @@
 #include <string>
 #include <utility>
 
+#include "protocol/env/check.h"
+
 #include "protocol/client/causes.h"
 #include "protocol/client/codec.h"
+#include "protocol/model/points.h"
 
 namespace holdfast::protocol_client {
 namespace {
@@ -83,6 +86,7 @@ ClientResult<Instant> WriteCall::on_failure(Failed failed, Instant now, Random& 
 
 std::optional<Failed> WriteCall::expired(Instant now) const {
   if (now < deadline_ || !reason_) return std::nullopt;
+  HOLDFAST_CHECK(attempts_ > 0 && !last_of_.empty(), attempts_);
   if (unknown_) return unknown_;
   Failed failed = *reason_;
   if (last_of_.size() < 2) return failed;
@@ -105,6 +109,7 @@ ClientResult<Response> QueryCall::attempt(Channel& channel, Request request, Ins
   auto response = receive_response(channel, id, halfway);
   may_keep_channel_ = response.has_value();
   if (!response && dialer_.now() >= halfway) {
+    dialer_.reach(Point::kQueryProbed);
     // The status request uses the same connection, because a load balancer may send a new
     // connection to another machine.
     response = send_request(

@@ -35,16 +35,25 @@ namespace holdfast {
   X(kSentAppends, "sent_appends", 4, 32, "appends that a client sends ahead")                  \
   X(kLargeEntry, "large_entry_bytes", 16, 512, "a client asks before it sends such an entry")  \
   X(kAddressChecks, "address_checks", 1, 2, "changes of members whose addresses are checked")  \
-  X(kWatches, "watches", 32, 64, "watches that wait at one machine")                           \
+  X(kWatches, "watches", 1, 4, "watches that wait at one machine")                             \
   X(kRoundQuestions, "round_questions", 1, 4, "questions of watches in one round")             \
+  X(kQuestionBytes, "question_bytes", 64, 256, "bytes of the questions of waiting watches")    \
+  X(kRoundBytes, "round_bytes", 1, 256, "bytes of the answers to watches in one round")        \
   X(kSearchStep, "search_step", 1, 4, "positions that a search by time reads at once")         \
   X(kLargeTruncation, "large_truncation_bytes", 64, 4096, "retention looks again sooner")      \
+  X(kFeedBytes, "feed_bytes", 256, 8192, "events of a service that are kept without a hold")   \
+  X(kHeldFeedBytes, "held_feed_bytes", 2048, 32'768, "events that are kept for a hold")        \
+  X(kEventPage, "event_page_bytes", 32, 512, "bytes of the events in one page")                \
+  X(kWaitingChanges, "waiting_changes", 2, 8, "consumers that wait for events at a machine")   \
+  X(kDumps, "dumps", 1, 1, "dumps of a service's state that a machine keeps")                  \
+  X(kTrailBytes, "trail_bytes", 256, 4096, "answers that are kept for answers.txt")            \
   X(kRestoredRecords, "restored_records", 1, 16, "records in one batch of a restore")          \
   X(kRestoredBytes, "restored_bytes", 64, 4096, "bytes in one batch of a restore")             \
   X(kJournalKeys, "journal_keys", 1, 8, "kinds of log lines whose repeats are counted")        \
   X(kFileBuffer, "file_buffer_bytes", 512, 16'384, "bytes of a file that wait in memory")      \
   X(kFilePiece, "file_piece_bytes", 4096, 32'768, "bytes of a file that are flushed together") \
   X(kPaddedBatch, "padded_batch_bytes", 64, 4096, "larger batches get no zeros ahead of them") \
+  X(kSpareLogs, "spare_logs", 1, 1, "write-ahead logs that are kept for reuse")                \
   X(kSpareLog, "spare_log_bytes", 4096, 262'144, "size of a write-ahead log that is reused")
 
 enum class Limit : std::uint8_t {

@@ -3,6 +3,7 @@
 // The interface of the event loop, which runs tasks and timers one after another on the member's
 // thread.  It is implemented by EventLoop in production and by sim::StepLoop in the simulator.
 
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <utility>
@@ -11,6 +12,15 @@
 #include "protocol/env/time.h"
 
 namespace holdfast::protocol_link {
+
+// The coverage points of this folder, which may not include protocol/model/points.h.  Each has a
+// row of the same name there.
+enum class LinkPoint : std::uint8_t {
+  kWindowUnused,
+  kSendQueueFull,
+  kQueueFlushed,
+  kWaitingFrameLost
+};
 
 class Loop {
  public:
@@ -38,6 +48,9 @@ class Loop {
 
   // Creates an alarm that calls `fired`.  The callback may destroy the Timer that owns the alarm.
   virtual std::shared_ptr<Alarm> make_alarm(std::function<void()> fired) = 0;
+
+  // Reports a coverage point.  Only simulations count them.
+  virtual void reach(LinkPoint /*point*/) {}
 };
 
 // A one-shot timer that can be set repeatedly.  Use it only on the loop's thread.

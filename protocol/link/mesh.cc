@@ -228,6 +228,7 @@ class Mesh::Link {
     connection_.reset();
     up_ = false;
     late_.cancel();
+    if (!waiting_.empty()) mesh_.loop_.reach(LinkPoint::kWaitingFrameLost);
     for (const auto& [frame, label] : waiting_)
       did_not_send(label.kind);
     forget_waiting();

@@ -77,8 +77,10 @@ Duration Pacer::aim() const {
 // acknowledgements of TCP.
 void Pacer::shrink_if_unused(Instant now) {
   for (; window_ > pace_.window_bytes_min && confirmed_at_ + aim() < now;
-       confirmed_at_ = confirmed_at_ + aim())
+       confirmed_at_ = confirmed_at_ + aim()) {
+    loop_.reach(LinkPoint::kWindowUnused);
     window_ = std::max(window_ / 2, pace_.window_bytes_min);
+  }
 }
 
 std::size_t Pacer::piece_bytes() const {
@@ -92,7 +94,10 @@ bool Pacer::send(Frame frame, bool is_urgent) {
     return (queued == 0 || queued + frame->size() <= room) && connection_.send(std::move(frame));
   }
   const bool is_first = queue_.empty() && queued <= pace_.window_bytes_min;
-  if (!is_first && queued + frame->size() > limits_.queue_bytes_max) return false;
+  if (!is_first && queued + frame->size() > limits_.queue_bytes_max) {
+    loop_.reach(LinkPoint::kSendQueueFull);
+    return false;
+  }
   const Instant now = loop_.now();
   if (frames_.empty()) delivered_at_ = now;
   if (queue_.empty()) shrink_if_unused(now);
@@ -105,6 +110,7 @@ bool Pacer::send(Frame frame, bool is_urgent) {
 }
 
 void Pacer::flush() {
+  if (!queue_.empty()) loop_.reach(LinkPoint::kQueueFlushed);
   while (!queue_.empty())
     send_next();
 }

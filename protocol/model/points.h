@@ -141,6 +141,24 @@ namespace holdfast {
   X(kForwardExpired, "server: a write times out while it is forwarded", true)                     \
   X(kForwardUnreachable, "server: the coordinator cannot be called, so clients go there", true)   \
   X(kRequestsFull, "server: a request is refused, because too many are in progress", true)        \
+  X(kAttemptShared, "service: a repeated command waits for its open attempt", true)               \
+  X(kLateCopyAwaited, "service: a repeated command waits for an entry that timed out", true)      \
+  X(kQueryWithdrawn, "service: a query is withdrawn, because earlier calls take too long", true)  \
+  X(kSnapshotDiffers, "service: a machine differs from a snapshot, and restores it", true)        \
+  X(kVersionPassedOver, "service: entries of a version that is too old are passed over", true)    \
+  X(kEventsHeld, "service: events are kept beyond the usual limit for a hold", true)              \
+  X(kConsumerBehind, "service: a consumer asks for events that are dropped", true)                \
+  X(kConsumerLost, "service: a consumer has seen a position that a restore has lost", true)       \
+  X(kDumpContinued, "service: a dump has a further page", true)                                   \
+  X(kDumpsFull, "service: a dump is refused, because others are in progress", true)               \
+  X(kWindowUnused, "link: a window that was not used is halved", true)                            \
+  X(kSendQueueFull, "link: a frame is dropped, because the send queue is full", true)             \
+  X(kQueueFlushed, "link: frames still wait when their connection is closed", true)               \
+  X(kWaitingFrameLost, "link: a call fails while frames wait for it", true)                       \
+  X(kLargeWriteSpared, "client: a large write is held back, because the target refuses", true)    \
+  X(kSearchFinds, "client: a search at other addresses finds a list of members", true)            \
+  X(kSecondAddress, "client: a member is called at its configured address instead", true)         \
+  X(kQueryProbed, "client: a member that is slow with a query is asked for its status", true)     \
   X(kDirectoryMigrated, "start: a directory in an older format is migrated", true)                \
   X(kTableBegun, "storage: distant positions begin a table of their own", true)                   \
   X(kDamageGone, "storage: the check at a start does not find the noted damage", true)            \

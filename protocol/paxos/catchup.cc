@@ -486,6 +486,7 @@ void CatchUp::follow() {
 }
 
 void CatchUp::check_state() const {
+  window_.check_state();
   // A fiber has at most one turn, and only follow() runs a round without a turn.
   HOLDFAST_CHECK(turns_ <= w_.scheduler.fibers() && rounds_ <= turns_ + 1, turns_, rounds_);
 }

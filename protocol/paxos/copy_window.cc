@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "protocol/env/check.h"
 #include "protocol/env/lowered_limits.h"
 
 namespace holdfast {
@@ -72,6 +73,12 @@ void CopyWindow::add_state(StateHash& hash) const {
     hash.add(number);
   hash.add(last_round_);
   hash.add(fastest_.value_or(Duration()));
+}
+
+void CopyWindow::check_state() const {
+  HOLDFAST_CHECK(fastest_.has_value() == (bytes_ != 0), bytes_);
+  HOLDFAST_CHECK(bytes_ == 0 ? last_round_ == Duration() : last_.positions > 0, bytes_);
+  HOLDFAST_CHECK(present_.positions > 0 || present_.bytes == 0, present_.bytes);
 }
 
 }  // namespace holdfast

@@ -51,6 +51,7 @@ class CopyWindow {
   Duration pause(std::uint64_t appended) const;
 
   void add_state(StateHash& hash) const;
+  void check_state() const;
 
  private:
   const NodeOptions& options_;

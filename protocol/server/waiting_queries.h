@@ -89,7 +89,7 @@ class WaitingQueries {
   // unless a round is running.
   Questions questions_;
   Amount size_{Limit::kWatches, kQueriesMax};
-  Amount question_bytes_{kQuestionBytesMax};
+  Amount question_bytes_{Limit::kQuestionBytes, kQuestionBytesMax};
   std::uint64_t changes_ = 1;
   // The questions of the running round, and the last question that was answered.  The next round
   // continues after that question, so that all get their turn.

@@ -49,7 +49,7 @@ ClientPool::ClientPool(const Ports& ports, StackPool& stacks, ClientCalls::Host 
       loop_(ports.clock),
       streams_(ports.network, loop_, shared.self, host_.life),
       scheduler_(loop_, &stacks),
-      machine_{scheduler_, streams_, ports.random, host_.addresses},
+      machine_{scheduler_, streams_, ports.random, host_.addresses, &ports.tracer},
       calls_(machine_, ports.tracer, std::move(shared)),
       rpc_(calls_),
       operator_(calls_, rpc_, [this] { return is_closed_; }),

@@ -5,6 +5,7 @@
 #include "protocol/client/codec.h"
 #include "protocol/client/health.h"
 #include "protocol/model/events.h"
+#include "protocol/model/points.h"
 #include "protocol/server/follow_members.h"
 
 #include "scenarios/cluster/certificates.h"
@@ -105,6 +106,21 @@ void SimServerPorts::send(ConnectionId connection, Frame frame) {
 
 void SimServerPorts::hang_up(ConnectionId connection) {
   if (mesh_ != nullptr) mesh_->lines().hang_up(connection);
+}
+
+SimServerPorts::SimServerPorts(const Ports& world) : world_(world), loop_(world.clock) {
+  loop_.tell_reached([this](protocol_link::LinkPoint point) {
+    switch (point) {
+      case protocol_link::LinkPoint::kWindowUnused:
+        return reach(Point::kWindowUnused);
+      case protocol_link::LinkPoint::kSendQueueFull:
+        return reach(Point::kSendQueueFull);
+      case protocol_link::LinkPoint::kQueueFlushed:
+        return reach(Point::kQueueFlushed);
+      case protocol_link::LinkPoint::kWaitingFrameLost:
+        return reach(Point::kWaitingFrameLost);
+    }
+  });
 }
 
 Duration SimServerPorts::commit_waits() const {

@@ -41,7 +41,7 @@ class SimServerPorts final : private Network,
                              private Disk,
                              private Tracer {
  public:
-  explicit SimServerPorts(const Ports& world) : world_(world), loop_(world.clock) {}
+  explicit SimServerPorts(const Ports& world);
 
   Ports for_node() { return {loop_, *this, *this, world_.random, *this, this}; }
 

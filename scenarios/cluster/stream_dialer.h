@@ -26,6 +26,7 @@ struct ClientMachine {
   sim::Streams& streams;
   Random& random;
   AddressBook& addresses;
+  Tracer* tracer = nullptr;
   // For each member, the time until which the name server does not resolve that member's name.
   std::map<NodeId, Instant> unresolved_until = {};
 };
@@ -81,6 +82,10 @@ class StreamDialer final : public protocol_client::Dialer {
   void sleep_until(Instant then) override { machine_.scheduler.sleep_until(then); }
 
   Random& random() override { return machine_.random; }
+
+  void reach(Point point) override {
+    if (machine_.tracer != nullptr) machine_.tracer->reach(point);
+  }
 
   protocol_client::ClientResult<std::unique_ptr<protocol_client::Channel>> open(
       const protocol_link::Address& to,

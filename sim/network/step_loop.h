@@ -31,6 +31,15 @@ class StepLoop final : public protocol_link::Loop, public Clock {
 
   std::shared_ptr<Alarm> make_alarm(std::function<void()> fired) override;
 
+  void reach(protocol_link::LinkPoint point) override {
+    if (reached_) reached_(point);
+  }
+
+  // Sets a function that sees each coverage point.
+  void tell_reached(std::function<void(protocol_link::LinkPoint)> reached) {
+    reached_ = std::move(reached);
+  }
+
   // If the alarm set with set_alarm() is due, clears it and returns true.
   bool take_alarm();
 
@@ -48,6 +57,7 @@ class StepLoop final : public protocol_link::Loop, public Clock {
   void arm();
 
   Clock& clock_;
+  std::function<void(protocol_link::LinkPoint)> reached_;
   Instant alarm_ = Instant::never();
   std::deque<std::function<void()>> tasks_;
   std::map<Turn, StepAlarm*> timers_;

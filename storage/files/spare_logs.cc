@@ -19,7 +19,9 @@ bool SpareLogs::keep(const std::string& log) {
   const std::string name = log.substr(0, log.size() - kLogEnding.size()) + ".dbtmp";
   {
     const std::lock_guard lock(mutex_);
-    if (kept_.size() >= kLogsMax || !kept_.emplace(name, std::nullopt).second) return false;
+    if (kept_.size() >= lowered(Limit::kSpareLogs, kLogsMax) ||
+        !kept_.emplace(name, std::nullopt).second)
+      return false;
   }
   Spare spare;
   Generation before = 0;
@@ -53,6 +55,7 @@ std::optional<SpareLogs::Spare> SpareLogs::take(const std::string& log) {
   const std::string name = ready->first;
   std::optional<Spare> spare = std::move(ready->second);
   kept_.erase(ready);
+  HOLDFAST_CHECK(spare->file != nullptr, name);
   if (files_.rename(name, log) != 0) return std::nullopt;
   return spare;
 }

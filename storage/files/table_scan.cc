@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "protocol/env/check.h"
+
 #include "storage/files/file_checks.h"
 #include "storage/files/table_block.h"
 
@@ -96,6 +98,7 @@ void TableScan::find_blocks() {
 }
 
 void TableScan::hide_block() {
+  HOLDFAST_REQUIRE(opened_ > 0 && opened_ <= places_.size(), opened_, places_.size());
   const Place& place = places_[opened_ - 1];
   if (!has_used_block_) damage_.blocks.insert(place.offset);
   const bool has_limit_before = opened_ > 1 && !damage_.has_bad_index;

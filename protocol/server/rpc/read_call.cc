@@ -4,6 +4,8 @@
 #include <utility>
 #include <variant>
 
+#include "protocol/env/check.h"
+
 #include "protocol/client/causes.h"
 
 namespace holdfast::protocol_server {
@@ -108,6 +110,8 @@ void RpcReadCall::take_range(const MemberStatus& status) {
 
 void RpcReadCall::read_on() {
   if (ended()) return;
+  // A call that waits for entries must not hold the memory that other readers need.
+  HOLDFAST_CHECK(!charge_, next_);
   const auto await = reading_.follow ? std::optional(next_) : std::nullopt;
   ask(ReadRequest{next_, last_, await},
       reading_.follow ? std::min(timeout(), kWait) : timeout(),
