@@ -41,11 +41,11 @@ void RestoreGaps::add(Interval gap) {
   gaps_.push_back(gap);
 }
 
-RestoreGaps RestoreGaps::within(Position begin, Position end) const {
+RestoreGaps RestoreGaps::below(Position end) const {
   HOLDFAST_REQUIRE(!around(end), end);
   RestoreGaps kept;
   for (const Interval& gap : gaps_)
-    if (begin <= gap.last.next() && gap.last < end) kept.gaps_.push_back(gap);
+    if (gap.last < end) kept.gaps_.push_back(gap);
   return kept;
 }
 

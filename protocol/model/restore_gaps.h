@@ -37,9 +37,9 @@ class RestoreGaps {
   // Requires: `gap` lies above all others, with a position in between, and does not contain 0.
   void add(Interval gap);
 
-  // Returns the gaps that a reader of the positions from `begin` to `end` can meet.  Requires:
-  // `end` is in no gap.
-  RestoreGaps within(Position begin, Position end) const;
+  // Returns the gaps below `end`, which must be in no gap.  Those below the log's beginning matter
+  // too, because a client of a service may still have a position there.
+  RestoreGaps below(Position end) const;
 
   // A position in a gap gets the slot of the first position after that gap.
   Position slot_of(Position position) const;

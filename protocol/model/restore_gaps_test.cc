@@ -39,11 +39,10 @@ TEST(RestoreGaps, LetAReaderGoOnOnlyFromTheirFirstPosition) {
   EXPECT_EQ(gaps.count({2}, {101}), 3u);
 }
 
-TEST(RestoreGaps, AreKeptWhileAReaderCanMeetThem) {
+TEST(RestoreGaps, AreKeptUpToTheEndOfABackup) {
   const RestoreGaps gaps = gaps_with({4, 99, 110, 199}).value();
-  EXPECT_EQ(gaps.within({100}, {200}), gaps);
-  EXPECT_EQ(gaps.within({101}, {200}), gaps_with({110, 199}));
-  EXPECT_EQ(gaps.within({0}, {109}), gaps_with({4, 99}));
+  EXPECT_EQ(gaps.below({200}), gaps);
+  EXPECT_EQ(gaps.below({109}), gaps_with({4, 99}));
 }
 
 TEST(RestoreGaps, RefuseRangesThatNoRestoreLeaves) {

@@ -70,7 +70,7 @@ BackupResult<void> copy_backup(const std::string& file,
   BackupHead head = survey->head;
   head.end = changes.end.value_or(head.end);
   if (const auto gap = head.gaps.around(head.end)) head.end = gap->first.previous();
-  head.gaps = head.gaps.within(Position{}, head.end);
+  head.gaps = head.gaps.below(head.end);
   if (head.retention) {
     for (Retention::Hold& hold : head.retention->holds)
       hold.from = std::min(hold.from, head.end.next());

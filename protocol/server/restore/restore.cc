@@ -17,7 +17,7 @@ constexpr std::size_t kRestoredBatchBytes = 1 << 20;
 constexpr std::size_t kRestoredBatchRecords = 4096;
 
 RestoreGaps gaps_after_restore(const BackupRange& backup, Position resume) {
-  RestoreGaps gaps = backup.gaps.within(backup.begin, backup.end);
+  RestoreGaps gaps = backup.gaps.below(backup.end);
   gaps.add({backup.end.next(), resume.previous()});
   return gaps;
 }
