@@ -12,8 +12,8 @@ set_source_files_properties(${base}.cc ${base}.h PROPERTIES COMPILE_OPTIONS -w)
 
 # The client protocol, and all that a client decides.
 holdfast_layer(protocol_client
-  HEADERS append_many.h append_queue.h backup.h causes.h change_progress.h chosen_position.h cluster_client.h codec.h dialer.h error_cause.h health.h member_change.h member_move.h messages.h notices.h options.h health_summary.h encoding/page_run.h pin.h readers.h request_traits.h roles.h route.h seed_search.h service_snapshot.h successor.h survey.h tail.h write_call.h
-  SOURCES append_many.cc append_queue.cc backup.cc change_progress.cc cluster_client.cc encoding/branch_fields.h encoding/codec.cc encoding/fields.h encoding/service_fields.h dialer.cc health.cc member_change.cc member_move.cc messages.cc notices.cc health_summary.cc readers.cc request_traits.cc roles.cc route.cc seed_search.cc service_snapshot.cc successor.cc survey.cc tail.cc write_call.cc
+  HEADERS answer_of.h append_many.h append_queue.h backup.h causes.h change_progress.h chosen_position.h cluster_client.h codec.h dialer.h error_cause.h health.h member_change.h member_move.h messages.h notices.h options.h health_summary.h encoding/page_run.h pin.h readers.h request_traits.h roles.h route.h seed_search.h service_snapshot.h successor.h survey.h tail.h write_call.h
+  SOURCES append_many.cc append_queue.cc backup.cc change_progress.cc cluster_client.cc encoding/branch_fields.h encoding/codec.cc encoding/fields.h encoding/service_fields.h dialer.cc feed_calls.cc health.cc member_change.cc member_move.cc messages.cc notices.cc health_summary.cc readers.cc request_traits.cc roles.cc route.cc seed_search.cc service_snapshot.cc successor.cc survey.cc tail.cc write_call.cc
           ${base}.cc ${base}.h
   DEPS model link
   LIBS protobuf::libprotobuf-lite)

@@ -7,26 +7,17 @@
 #include "protocol/env/check.h"
 #include "protocol/env/hash.h"
 
+#include "protocol/client/answer_of.h"
 #include "protocol/client/causes.h"
 #include "protocol/client/codec.h"
 #include "protocol/client/request_traits.h"
 #include "protocol/client/write_call.h"
+#include "protocol/model/points.h"
 
 namespace holdfast::protocol_client {
 namespace {
 
 using RetentionPurpose = RetentionRequest::Purpose;
-
-// Returns the body of `response` if it has the expected type, and otherwise an error.
-template <typename Answer>
-ClientResult<Answer> answer_of(ClientResult<Response> response) {
-  if (!response) return tl::unexpected(std::move(response.error()));
-  if (auto* answer = std::get_if<Answer>(&response->body)) return std::move(*answer);
-  if (auto* failed = std::get_if<Failed>(&response->body))
-    return tl::unexpected(std::move(*failed));
-  return tl::unexpected(
-      Failed{.kind = ErrorKind::kBroken, .text = "reply does not match the request"});
-}
 
 // Like answer_of(), for a request that changes something.  If no valid reply arrives, the change
 // may have happened, so the error is kUnknown.
@@ -45,10 +36,6 @@ bool is_turned_away(const ClientResult<Response>& response) {
   return failed != nullptr && is_temporary_error(failed->kind) &&
          failed->kind != ErrorKind::kOverloaded;
 }
-
-// A watch is not sent again if less than this is left of its timeout, because a machine may need
-// that long to ask its service.
-constexpr Duration kWatchMin = Duration::milliseconds(100);
 
 std::size_t bytes_of(const AppendRequest& request) {
   return request.entry->size();
@@ -98,10 +85,8 @@ ClientResult<Answered> ClusterClient::submit_again(std::string command,
   return write_again<Answered>(std::move(request), patience);
 }
 
-ClientResult<Answered> ClusterClient::query(std::string question,
-                                            Duration patience,
-                                            Consistency consistency) {
-  Request request{.body = QueryRequest{std::move(question), consistency}};
+template <typename Answer>
+ClientResult<Answer> ClusterClient::ask_service(Request request, Duration patience) {
   const Instant deadline = dialer_->now() + patience;
   begin_reading();
   QueryCall query(*dialer_, deadline, options().silence);
@@ -118,11 +103,28 @@ ClientResult<Answered> ClusterClient::query(std::string question,
       channels_.erase(at.text());
     return response;
   };
-  auto answered = retry<Answered>({route_, request, deadline}, attempt);
+  auto answered = retry<Answer>({route_, request, deadline}, attempt);
   // A query changes nothing, so its outcome is never unknown.
   if (!answered && answered.error().kind == ErrorKind::kUnknown)
     answered.error().kind = ErrorKind::kUnreachable;
   return answered;
+}
+
+ClientResult<Answered> ClusterClient::query(std::string question,
+                                            Duration patience,
+                                            Consistency consistency) {
+  return ask_service<Answered>({.body = QueryRequest{std::move(question), consistency}}, patience);
+}
+
+ClientResult<EventPage> ClusterClient::first_page_of_dump(Duration patience) {
+  return ask_service<EventPage>({.body = DumpRequest{}}, patience);
+}
+
+ClientResult<EventPage> ClusterClient::wait_for_changes(Position from, Instant deadline) {
+  const auto attempt = [&](const WriteCall&) {
+    return changes_once(route_.target().address, from, deadline);
+  };
+  return retry<EventPage>({route_, {.body = ChangesRequest{}}, deadline}, attempt);
 }
 
 ClientResult<Answered> ClusterClient::query(const Address& at,
@@ -281,6 +283,7 @@ std::optional<Failed> ClusterClient::refusal_of_large(std::size_t entry_bytes, D
     chosen_.note(known->learned, dialer_->now());
     return std::nullopt;
   }
+  dialer_->reach(Point::kLargeWriteSpared);
   if (known.error().kind == ErrorKind::kBroken) known.error().kind = ErrorKind::kUnreachable;
   return known.error();
 }
@@ -293,6 +296,7 @@ ClientResult<Response> ClusterClient::first_attempt(const Request& request,
                                                     const WriteCall& call) {
   const Address at = route_.target().address;
   const Instant deadline = dialer_->now() + call.patience(dialer_->now());
+  HOLDFAST_REQUIRE(!call.may_have_written());
   after.reset();
   const auto open = channel(at, deadline);
   if (!open) return tl::unexpected(open.error());
@@ -610,6 +614,7 @@ ClientResult<Followed> ClusterClient::read_on(const Address& at, Position from, 
     }
   }
   if (!page) return tl::unexpected(std::move(page.error()));
+  HOLDFAST_CHECK(page->next || !page->entries.empty(), from);
   const Position next = page->next ? *page->next : page->entries.back().position.next();
   return Followed{.kind = Kind::kEntries, .entries = std::move(page->entries), .next = next};
 }
@@ -747,6 +752,7 @@ ClientResult<Channel*> ClusterClient::channel(const Address& at, Instant deadlin
   const bool has_two = fallback != options().configured.end() && fallback->address != at;
   auto opened = call(at, has_two ? dialer_->now() + (deadline - dialer_->now()) / 2 : deadline);
   if (!opened && has_two) {
+    dialer_->reach(Point::kSecondAddress);
     if (auto second = call(fallback->address, deadline)) opened = std::move(second);
   }
   if (!opened) return tl::unexpected(opened.error());

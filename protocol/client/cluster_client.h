@@ -11,6 +11,8 @@
 #include <string>
 #include <vector>
 
+#include "protocol/env/at_scope_end.h"
+
 #include "protocol/client/chosen_position.h"
 #include "protocol/client/dialer.h"
 #include "protocol/client/route.h"
@@ -112,6 +114,20 @@ class ClusterClient {
                                const std::string& question,
                                const Answered& previous,
                                Duration patience);
+
+  // Returns the next events that the service has emitted at the positions from `from` on, as soon
+  // as there are any, or an empty page after `patience` (docs/program/feed.md).  Go on at
+  // EventPage::next, or at `from` after an error.  Fails with kTruncated if those events are gone,
+  // or if a restore has dropped earlier ones: start again with dump().  The second overload asks
+  // only the machine at `at`.
+  ClientResult<EventPage> changes(Position from, Duration patience);
+  ClientResult<EventPage> changes(const Address& at, Position from, Duration patience);
+
+  // Returns all events with which the service's dump() describes its state, and the position at
+  // which changes() goes on from that state.  The state includes every command that was answered
+  // before the call.  It arrives in pages, and `patience` applies to each.
+  ClientResult<EventPage> dump(Duration patience);
+  ClientResult<EventPage> dump(const Address& at, Duration patience);
 
   // Sends an operator's request to the service on the coordinator.  The second overload sends it to
   // the member at `at` instead, and does not retry.  Both return the status of the member that has
@@ -240,9 +256,10 @@ class ClusterClient {
     begin_reading();
     const bool is_outermost = !visited_;
     if (is_outermost) visited_.emplace();
-    auto found = search();
-    if (is_outermost) visited_.reset();
-    return found;
+    const AtScopeEnd leave([&] {
+      if (is_outermost) visited_.reset();
+    });
+    return search();
   }
 
   // Asks the coordinator to change the members.  The client waits for the reply for `patience` plus
@@ -303,6 +320,14 @@ class ClusterClient {
                                     const std::string& question,
                                     const Answered& previous,
                                     Instant deadline);
+  // Sends a request that calls the service's class, and so may hold up or stop its machine.
+  template <typename Answer>
+  ClientResult<Answer> ask_service(Request request, Duration patience);
+  // These two try the members in turn.
+  ClientResult<EventPage> first_page_of_dump(Duration patience);
+  ClientResult<EventPage> wait_for_changes(Position from, Instant deadline);
+  ClientResult<Response> changes_once(const Address& at, Position from, Instant deadline);
+  ClientResult<EventPage> complete_dump(const Address& at, EventPage first, Duration patience);
   ClientResult<Followed> read_on(const Address& at, Position from, Duration patience);
   const Address& address_of(NodeId member) const;
   // Does nothing if `heir` (Channel::heir()) is 0.  Otherwise it closes all connections.

@@ -338,6 +338,24 @@ struct ServiceRequest {
   std::optional<Position> discards_from = {};
 };
 
+// Asks any member or listener for the events that the service has emitted at the positions from
+// `from` on (docs/program/feed.md).  The reply is an EventPage, which is empty if there was no
+// event within Request::patience.
+struct ChangesRequest {
+  Position from = {};
+};
+
+// Asks for a page of the events with which the service describes its whole state.  The default
+// value asks for the first page of a new dump, and EventPage::rest for the next page.
+struct DumpRequest {
+  // Identifies the dump by its contents.
+  std::uint64_t hash = 0;
+  // The number of events on the earlier pages.
+  std::uint64_t offset = 0;
+
+  bool operator==(const DumpRequest&) const = default;
+};
+
 struct Request {
   // Chosen by the client, unique on its connection; the reply has the same id.
   std::uint64_t id = 0;
@@ -360,7 +378,9 @@ struct Request {
                SubmitRequest,
                QueryRequest,
                WatchRequest,
-               ServiceRequest>
+               ServiceRequest,
+               ChangesRequest,
+               DumpRequest>
       body;
   // Applies to writes.  If true, a member that is not the coordinator forwards the request to the
   // coordinator instead of refusing it.
@@ -397,6 +417,26 @@ struct Answered {
   std::string answer;
 
   bool operator==(const Answered&) const = default;
+};
+
+struct ServiceEvent {
+  // The position of the command that has emitted the event.  In a dump: that of the last command.
+  Position position;
+  std::string bytes;
+
+  bool operator==(const ServiceEvent&) const = default;
+};
+
+// The reply to a ChangesRequest or a DumpRequest.
+struct EventPage {
+  // In the order in which they were emitted.  A page of changes has all events of its commands.
+  std::vector<ServiceEvent> events{};
+  // The position at which the consumer goes on.
+  Position next{};
+  // Set if this is a page of a dump, and not its last one.
+  std::optional<DumpRequest> rest{};
+
+  bool operator==(const EventPage&) const = default;
 };
 
 struct Written {
@@ -730,7 +770,8 @@ struct Response {
                Found,
                RetentionReport,
                Appended,
-               Answered>
+               Answered,
+               EventPage>
       body;
 };
 

@@ -245,6 +245,20 @@ RequestTraits traits_of_kind(const ServiceRequest& request) {
           .repeat = Repeat::kAlways};
 }
 
+RequestTraits traits_of_kind(const ChangesRequest&) {
+  RequestTraits traits = traits_of_kind(QueryRequest{});
+  traits.name = "changes";
+  traits.since = kGapsVersion;
+  return traits;
+}
+
+RequestTraits traits_of_kind(const DumpRequest&) {
+  RequestTraits traits = traits_of_kind(QueryRequest{});
+  traits.name = "dump";
+  traits.since = kGapsVersion;
+  return traits;
+}
+
 template <typename... Kinds>
 std::string_view name_of_kind(std::size_t index, std::type_identity<std::variant<Kinds...>>) {
   return std::array{traits_of_kind(Kinds{})...}.at(index).name;

@@ -138,6 +138,8 @@ void Dispatcher::handle(Request request, Reply reply) {
     return waiting_reads_.add({std::move(request), std::move(reply)});
   if (waiting_queries_ && std::holds_alternative<WatchRequest>(request.body))
     return waiting_queries_->add({std::move(request), std::move(reply)});
+  if (waiting_changes_ && std::holds_alternative<ChangesRequest>(request.body))
+    return waiting_changes_->add({std::move(request), std::move(reply)});
   enqueue({std::move(request), std::move(reply)});
 }
 
@@ -176,6 +178,7 @@ void Dispatcher::serve(Replicator& service,
                        std::function<void(NodeId, const std::string&)> send_report) {
   HOLDFAST_REQUIRE(!waiting_queries_);
   handler_.leave_log_to(&service);
+  service_ = &service;
   const auto time = [this]() -> std::optional<EntryTime> {
     if (handler_.refuses_appends(wanted_bytes())) return std::nullopt;
     return entry_time();
@@ -198,12 +201,18 @@ void Dispatcher::serve(Replicator& service,
     return staleness() ? staleness() : service.refusal_of_waiting();
   };
   waiting_queries_.emplace(loop_, WaitingQueries::Host{ask, refusal});
+  const auto read = [&service](Position from) { return service.changes(from); };
+  waiting_changes_.emplace(loop_, WaitingChanges::Host{read, refusal});
+  const auto changed = [this] {
+    waiting_queries_->on_changed();
+    waiting_changes_->on_changed();
+  };
   service.surround({.time = time,
                     .pinned = [this] { return handler_.pinned(); },
                     .journal = &journal,
                     .room = room,
                     .send_report = std::move(send_report),
-                    .changed = [this] { waiting_queries_->on_changed(); }});
+                    .changed = changed});
 }
 
 void Dispatcher::set_turn() {
@@ -279,7 +288,10 @@ void Dispatcher::check_state() const {
   HOLDFAST_CHECK(handler_.reads() <= started_.count(), handler_.reads());
   batcher_.check_state();
   waiting_reads_.check_state();
-  if (waiting_queries_) waiting_queries_->check_state();
+  if (service_ == nullptr) return;
+  waiting_queries_->check_state();
+  waiting_changes_->check_state();
+  service_->check_state(Activity::kBusy);
 }
 
 }  // namespace holdfast::protocol_server

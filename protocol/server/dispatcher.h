@@ -27,6 +27,7 @@
 #include "protocol/server/append_batcher.h"
 #include "protocol/server/disk_gauge.h"
 #include "protocol/server/request_handler.h"
+#include "protocol/server/waiting_changes.h"
 #include "protocol/server/waiting_queries.h"
 #include "protocol/server/waiting_reads.h"
 
@@ -90,6 +91,8 @@ class Dispatcher {
   std::size_t awaiting() const { return waiting_reads_.size(); }
 
   std::size_t watches() const { return waiting_queries_ ? waiting_queries_->size() : 0; }
+
+  std::size_t consumers() const { return waiting_changes_ ? waiting_changes_->size() : 0; }
 
   // Must be called when this member becomes the coordinator or stops being it.
   void on_term();
@@ -162,8 +165,10 @@ class Dispatcher {
   bool waits_for_time_ = false;
   AppendBatcher batcher_;
   WaitingReads waiting_reads_;
-  // Set if the member has a service.
+  // These three are set if the member has a service.
+  const Replicator* service_ = nullptr;
   std::optional<WaitingQueries> waiting_queries_;
+  std::optional<WaitingChanges> waiting_changes_;
   // Deferred tasks hold a weak pointer to this, and do nothing after this object is destroyed.
   const std::shared_ptr<Dispatcher*> self_ = std::make_shared<Dispatcher*>(this);
 };

@@ -701,7 +701,8 @@ std::optional<Failed> RequestHandler::change_retention(const RetentionRequest& r
     return failed;
   };
   const auto is_left = [&] {
-    return reader_.gaps().skip(request.hold.from) >= reader_.beginning();
+    return reader_.gaps().skip(request.hold.from) >= reader_.beginning() ||
+           (service_ != nullptr && service_->keeps_events_from(request.hold.from));
   };
   if (auto lost = holds ? refusal_of_lost(reader_.gaps(), request.hold.from) : std::nullopt)
     return lost;

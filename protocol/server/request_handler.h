@@ -135,6 +135,8 @@ class RequestHandler {
   Answer answer(const SubmitRequest& request, const StartingRequest& starting);
   Answer answer(const QueryRequest& request, Instant deadline);
   Answer answer(const WatchRequest& request, Instant deadline);
+  Answer answer(const ChangesRequest& request, Instant deadline);
+  Answer answer(const DumpRequest& request, Instant deadline);
   Answer answer(const ServiceRequest& request, const StartingRequest& starting);
   std::optional<Failed> refusal_by_program(const Request& request) const;
 

@@ -137,6 +137,18 @@ RequestHandler::Answer RequestHandler::answer(const WatchRequest&, Instant) {
   return lacks_service(node_);
 }
 
+// The same holds for this request, with WaitingChanges.
+RequestHandler::Answer RequestHandler::answer(const ChangesRequest&, Instant) {
+  return lacks_service(node_);
+}
+
+RequestHandler::Answer RequestHandler::answer(const DumpRequest& request, Instant deadline) {
+  if (service_ == nullptr) return lacks_service(node_);
+  auto page = service_->dump(request, deadline);
+  if (!page) return std::move(page.error());
+  return std::move(*page);
+}
+
 RequestHandler::Answer RequestHandler::answer(const ServiceRequest& request,
                                               const StartingRequest& starting) {
   if (service_ == nullptr) return lacks_service(node_);

@@ -114,6 +114,13 @@ void AnswerComparison::write_trail() {
     maybe(setup_.host.files().write("answers.txt", std::move(trail)).has_value());
 }
 
+void AnswerComparison::check_state() const {
+  answers_.check_state();
+  // A suspended service answers no client.
+  HOLDFAST_CHECK(!is_suspended() || results_.empty());
+  HOLDFAST_CHECK(!skipped_ || !setup_.settings.skips.empty());
+}
+
 std::string AnswerComparison::trouble() const {
   if (!differs_ && !is_split()) return "";
   const Interval positions = differs_.value_or(answers_.unagreed_upto(answers_.check().at));

@@ -88,6 +88,8 @@ class AnswerComparison {
 
   std::string trouble() const;
 
+  void check_state() const;
+
  private:
   const ServiceSetup& setup_;
   const ServiceIdentity& identity_;

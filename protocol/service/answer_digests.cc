@@ -8,13 +8,14 @@
 namespace holdfast::protocol_service {
 namespace {
 
-constexpr std::size_t kTrailBytesMax = 16 << 20;
 constexpr std::size_t kQuotedBytesMax = 200;
 
 std::size_t memory_of(const GivenAnswer& given) {
   constexpr std::size_t kOverheadBytes = 128;
   const Payload& answer = given.result.answer;
-  return kOverheadBytes + given.entry->size() + (answer ? answer->size() : 0);
+  const EmittedEvents& events = given.result.events;
+  return kOverheadBytes + given.entry->size() + (answer ? answer->size() : 0) +
+         (events ? size_of_events(*events, kKeptEventOverhead) : 0);
 }
 
 }  // namespace
@@ -27,14 +28,23 @@ std::string quoted_bytes(std::string_view bytes) {
 }
 
 std::uint64_t GivenAnswer::hash() const {
-  return mix(mix(position.value, static_cast<std::uint64_t>(result.kind)),
-             result.answer ? hash_bytes(*result.answer) : 0);
+  std::uint64_t all = mix(mix(position.value, static_cast<std::uint64_t>(result.kind)),
+                          result.answer ? hash_bytes(*result.answer) : 0);
+  if (result.events == nullptr) return all;
+  for (const std::string& event : *result.events)
+    all = mix(all, hash_bytes(event));
+  return all;
 }
 
 std::string GivenAnswer::line() const {
   const bool is_applied = result.answer && result.position == position;
-  return std::to_string(position.value) + " " + quoted_bytes(decode_service_record(*entry).bytes) +
-         " -> " + (is_applied ? quoted_bytes(*result.answer) : "not applied: a repeat") + "\n";
+  std::string text = std::to_string(position.value) + " " +
+                     quoted_bytes(decode_service_record(*entry).bytes) + " -> " +
+                     (is_applied ? quoted_bytes(*result.answer) : "not applied: a repeat");
+  if (result.events == nullptr) return text + "\n";
+  for (const std::string& event : *result.events)
+    text += ", emits " + quoted_bytes(event);
+  return text + "\n";
 }
 
 void Answers::restore(const ServiceRecord& end) {
@@ -45,10 +55,11 @@ void Answers::restore(const ServiceRecord& end) {
 }
 
 void Answers::add_answer(GivenAnswer given, std::uint64_t hash) {
+  HOLDFAST_REQUIRE(given.position > last_command_, given.position, last_command_);
   answers_ += hash;
   last_command_ = given.position;
-  if (trail_bytes_ >= kTrailBytesMax) return;
-  trail_bytes_ += memory_of(given);
+  if (trail_bytes_.is_full()) return;
+  trail_bytes_.add(memory_of(given));
   trail_.push_back(std::move(given));
 }
 
@@ -78,7 +89,18 @@ void Answers::adopt(const ServiceRecord& end, const ServiceVote& own) {
 void Answers::agree_upto(Position position) {
   agreed_ = std::max(agreed_, position);
   for (; !trail_.empty() && trail_.front().position < agreed_; trail_.pop_front())
-    trail_bytes_ -= memory_of(trail_.front());
+    trail_bytes_.remove(memory_of(trail_.front()));
+}
+
+void Answers::check_state() const {
+  std::size_t bytes = 0;
+  Position floor = agreed_;
+  for (const GivenAnswer& given : trail_) {
+    HOLDFAST_CHECK(given.position >= floor && given.position <= last_command_, given.position);
+    floor = given.position.next();
+    bytes += memory_of(given);
+  }
+  HOLDFAST_CHECK(trail_bytes_.used() == bytes, trail_bytes_.used(), bytes);
 }
 
 std::string Answers::trail() const {

@@ -11,6 +11,7 @@
 #include <optional>
 #include <string>
 
+#include "protocol/env/amount.h"
 #include "protocol/env/hash.h"
 
 #include "protocol/model/interval_set.h"
@@ -38,9 +39,10 @@ struct GivenAnswer {
   Payload entry;
   CommandResult result;
 
+  // Covers the answer and the events.
   std::uint64_t hash() const;
 
-  // Returns one line for people.  It is equal on machines that give the same answer.
+  // Returns one line for people.  It is equal on machines that give the same answer and events.
   std::string line() const;
 };
 
@@ -89,7 +91,11 @@ class Answers {
   // machines.  Commands beyond a limit on memory are missing.
   std::string trail() const;
 
+  void check_state() const;
+
  private:
+  static constexpr std::size_t kTrailBytesMax = 16 << 20;
+
   void agree_upto(Position position);
 
   std::uint64_t history_ = 0;
@@ -101,7 +107,7 @@ class Answers {
   Position agreed_;
   Position last_command_;
   std::deque<GivenAnswer> trail_;
-  std::size_t trail_bytes_ = 0;
+  Amount trail_bytes_{Limit::kTrailBytes, kTrailBytesMax};
 };
 
 // Returns a command or an answer as a quoted text of limited length.

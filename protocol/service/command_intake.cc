@@ -65,6 +65,7 @@ CommandIntake::Submitted CommandIntake::submit(Log::Writer& writer,
   const std::uint64_t hash = hash_bytes(command.bytes);
   for (auto found = attempts_.find(key); found != attempts_.end(); found = attempts_.find(key)) {
     const std::shared_ptr<const OpenAttempt> first = found->second;
+    setup_.reach(Point::kAttemptShared);
     if (!uses_.cursor.advanced().await_until(deadline, [&] { return first->ended.has_value(); }))
       return refused("an earlier attempt is still being written; retry");
     // An answer holds for the repeat too.  Any other result depends on `after`, so it is shared
@@ -85,6 +86,7 @@ CommandIntake::Submitted CommandIntake::submit_once(Log::Writer& writer,
                                                     const ServiceRecord& command,
                                                     EntryTime time,
                                                     Instant deadline) {
+  HOLDFAST_REQUIRE(command.kind == ServiceRecord::Kind::kCommand, command.kind);
   LogCursor& cursor = uses_.cursor;
   const auto may_go_on = [&] {
     return is_open(time) || uses_.comparison.is_suspended() || !setup_.coordinates();
@@ -101,6 +103,7 @@ CommandIntake::Submitted CommandIntake::submit_once(Log::Writer& writer,
   // returns.
   const CommandResults::Waiter waiting(uses_.results, cursor.applied());
   const std::optional<Position> copy = uses_.results.late_copy_of(command, cursor.applied());
+  if (copy) setup_.reach(Point::kLateCopyAwaited);
   ServiceRecord stored = command;
   if (!uses_.identity.is_known()) stored.caller = {};
   const Instant began = setup_.now();
@@ -127,6 +130,13 @@ CommandIntake::Submitted CommandIntake::submit_once(Log::Writer& writer,
   if (!copy) uses_.results.drop(position);
   setup_.host.moment("before_answer");
   return submitted;
+}
+
+void CommandIntake::check_state(Activity activity) const {
+  for (const auto& [key, attempt] : attempts_)
+    HOLDFAST_CHECK(!attempt->ended && attempt.use_count() > 1, key.first, key.second);
+  if (activity == Activity::kIdle)
+    HOLDFAST_CHECK(attempts_.empty() && uses_.results.waiters() == 0, attempts_.size());
 }
 
 bool CommandIntake::tick() {

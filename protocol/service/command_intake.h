@@ -39,6 +39,8 @@ class CommandIntake {
                    Instant deadline);
   bool tick();
 
+  void check_state(Activity activity) const;
+
  private:
   // A call of submit() for a command with a key.
   struct OpenAttempt {

@@ -2,6 +2,7 @@
 
 // Carries the results of commands from the fiber that applies them to the calls that wait for them.
 
+#include <cstddef>
 #include <cstdint>
 #include <initializer_list>
 #include <map>
@@ -50,6 +51,10 @@ class CommandResults {
   void drop(Position position) { results_.erase(position); }
 
   void drop_all() { results_.clear(); }
+
+  bool empty() const { return results_.empty(); }
+
+  std::size_t waiters() const { return waiting_since_.size(); }
 
   // Forgets all that no call can ask for, now that the log is applied below `applied`.
   void prune(Position applied) {

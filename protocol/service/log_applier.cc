@@ -82,6 +82,7 @@ bool LogApplier::take_record(const ServiceRecord& record, const Entry& entry) {
 // skipped command), or have different answers or saved values.  This machine then starts to restore
 // the snapshot, and the result is false.
 bool LogApplier::take_end(const ServiceRecord& end) {
+  HOLDFAST_REQUIRE(end.kind == RecordKind::kEnd && uses_.snapshots.unfinished());
   AnswerComparison& comparison = uses_.comparison;
   const ServiceVote own = uses_.snapshots.unfinished()->vote;
   const bool has_same_commands = end.history == own.history;
@@ -91,6 +92,7 @@ bool LogApplier::take_end(const ServiceRecord& end) {
     comparison.note_difference(comparison.answers().unagreed_upto(own.at.previous()),
                                "a snapshot in the log");
   if (!has_same_commands || !is_same) {
+    setup_.reach(Point::kSnapshotDiffers);
     uses_.search.begin(uses_.snapshots.unfinished()->mark);
     return false;
   }
@@ -103,6 +105,7 @@ void LogApplier::apply(std::vector<Entry> commands, Position next) {
   if (!commands.empty()) {
     for (auto& [given, hash, lines] : uses_.worker.apply(std::move(commands))) {
       if (given.position >= logged_upto_) log_lines(given.position, lines);
+      uses_.feed.add(given.position, given.result.events);
       uses_.comparison.add_answer(std::move(given), hash);
     }
     setup_.surroundings.changed();

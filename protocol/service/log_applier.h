@@ -23,6 +23,7 @@ class LogApplier {
     SnapshotSearch& search;
     ReportExchange& exchange;
     SnapshotWriter& writer;
+    ChangeFeed& feed;
   };
 
   LogApplier(const ServiceSetup& setup, Uses uses)

@@ -35,6 +35,7 @@ void LogCursor::begin_batch() {
 
 void LogCursor::advance(Position next) {
   HOLDFAST_REQUIRE(is_applying(), activity_.index(), next);
+  HOLDFAST_REQUIRE(applied_ <= next && next <= unread(), applied_, next);
   applied_ = next;
 }
 
@@ -98,6 +99,11 @@ std::optional<Interval> LogCursor::plain_entries() const {
   const Position begin = setup_.reader().beginning();
   if (!plain_ || plain_->last < begin) return std::nullopt;
   return Interval{std::max(plain_->first, begin), plain_->last};
+}
+
+void LogCursor::check_state() const {
+  HOLDFAST_CHECK(applied_ <= unread(), applied_, unread());
+  HOLDFAST_CHECK(!plain_ || plain_->first <= plain_->last);
 }
 
 void ServiceIdentity::take(const ServiceRecord& record, Position position) {

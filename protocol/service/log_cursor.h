@@ -68,6 +68,8 @@ class LogCursor {
   // not as commands of the service.
   std::optional<Interval> plain_entries() const;
 
+  void check_state() const;
+
  private:
   struct Waiting {};
 

@@ -82,6 +82,14 @@ void LogSnapshots::add_command(const Entry& entry) {
   command_bytes_ += entry.bytes->size() + kStoredOverheadBytes;
 }
 
+void LogSnapshots::check_state() const {
+  HOLDFAST_CHECK(latest_.command_bytes <= command_bytes_, latest_.command_bytes, command_bytes_);
+  HOLDFAST_CHECK(latest_.vote.at <= latest_.mark, latest_.vote.at, latest_.mark);
+  if (!unfinished_) return;
+  HOLDFAST_CHECK(unfinished_->mark >= latest_.mark, unfinished_->mark, latest_.mark);
+  HOLDFAST_CHECK(unfinished_->command_bytes <= command_bytes_, unfinished_->command_bytes);
+}
+
 bool LogSnapshots::is_new_log() const {
   return !comparison_.answers().has_history() && !comparison_.skipped() &&
          latest_.mark == Position{};

@@ -115,6 +115,8 @@ class LogSnapshots {
   // with a version that the log names.
   bool awaits_identity() const { return setup_.settings.is_automatic && is_new_log(); }
 
+  void check_state() const;
+
  private:
   const ServiceSetup& setup_;
   const ServiceIdentity& identity_;

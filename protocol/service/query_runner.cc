@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "protocol/env/hash.h"
+#include "protocol/env/lowered_limits.h"
 
 #include "protocol/text/terminal_text.h"
 
@@ -30,9 +31,11 @@ void QueryRunner::note_crash(ServiceCallPtr call) {
   answered_.notify_all();
 }
 
-QueryRunner::Result QueryRunner::query(const QueryRequest& request, Instant deadline) {
+QueryRunner::Result QueryRunner::query(const Question& question,
+                                       Consistency consistency,
+                                       Instant deadline) {
   Position wanted = uses_.cursor.ready_after();
-  if (request.consistency == Consistency::kLinearizable) {
+  if (consistency == Consistency::kLinearizable) {
     const auto upto = setup_.reader().barrier(deadline - setup_.now());
     if (!upto) {
       auto failure =
@@ -52,13 +55,13 @@ QueryRunner::Result QueryRunner::query(const QueryRequest& request, Instant dead
                              std::to_string(wanted.value) + " yet; retry");
   }
   if (auto refusal = uses_.comparison.refusal()) return tl::unexpected(std::move(*refusal));
-  if (uses_.worker.inner().has_queue()) return ask_by(deadline, request.question);
-  return ask(std::make_shared<ServiceCall>(ServiceCall::kQuery), request.question);
+  if (uses_.worker.inner().has_queue()) return ask_by(deadline, question);
+  return ask(std::make_shared<ServiceCall>(question.function), question);
 }
 
-QueryRunner::Result QueryRunner::ask(const ServiceCallPtr& call, const std::string& question) {
+QueryRunner::Result QueryRunner::ask(const ServiceCallPtr& call, const Question& question) {
   return *uses_.worker.run(call, [question](ServiceWorkspace& workspace) {
-    auto answer = workspace.state.query(question);
+    auto answer = question.answer(workspace.state);
     return StateResult<Result>(
         tl::in_place,
         answer ? Result(Answered{workspace.state.last_command(), std::move(*answer)})
@@ -68,7 +71,7 @@ QueryRunner::Result QueryRunner::ask(const ServiceCallPtr& call, const std::stri
 
 // Runs the query if the worker can begin it by `deadline`.  A query that is refused must never run
 // later, because the client then sends it to another member.
-QueryRunner::Result QueryRunner::ask_by(Instant deadline, const std::string& question) {
+QueryRunner::Result QueryRunner::ask_by(Instant deadline, const Question& question) {
   Scheduler& scheduler = setup_.host.scheduler();
   const auto busy = [] {
     return query_failure(ErrorKind::kNotReady,
@@ -81,7 +84,7 @@ QueryRunner::Result QueryRunner::ask_by(Instant deadline, const std::string& que
     scheduler.sleep_until(std::min(deadline, scheduler.now() + setup_.settings.check_interval));
   }
   if (uses_.comparison.is_suspended()) return busy();
-  const auto call = std::make_shared<ServiceCall>(ServiceCall::kQuery);
+  const auto call = std::make_shared<ServiceCall>(question.function);
   const auto result = std::make_shared<std::optional<Result>>();
   Fiber asking = scheduler.spawn([this, call, result, question] {
     Result answered = ask(call, question);
@@ -91,14 +94,16 @@ QueryRunner::Result QueryRunner::ask_by(Instant deadline, const std::string& que
   });
   const auto has_ended = [&] { return result->has_value() || crashed_ == call; };
   if (!answered_.await_until(deadline, has_ended) && call->withdraw()) {
+    setup_.reach(Point::kQueryWithdrawn);
     asking.cancel();
     return busy();
   }
   answered_.await(has_ended);
   if (*result) return std::move(**result);
   return query_failure(ErrorKind::kBadRequest,
-                       "the service's query() crashed, and stops this machine; do not repeat the "
-                       "question until the program is corrected");
+                       "the service's " + std::string(question.function) +
+                           " crashed, and stops this machine; do not repeat the question until the "
+                           "program is corrected");
 }
 
 // The job has its own fiber, so that the round can end while query() hangs or has crashed.
@@ -108,11 +113,12 @@ QueryRound QueryRunner::ask_round(std::vector<RoundQuestion> questions) {
   auto job = [call,
               now = setup_.settings.worker_clock,
               bytes_max = setup_.host.node().options().entry_bytes_max,
+              round_bytes_max = lowered(Limit::kRoundBytes, kRoundBytesMax),
               questions = std::move(questions)](ServiceWorkspace& workspace) {
     StateResult<QueryRound> round(QueryRound{workspace.state.last_command()});
     const Instant began = now();
     std::size_t bytes = 0;
-    for (std::size_t i = 0; i < questions.size() && bytes < kRoundBytesMax; ++i) {
+    for (std::size_t i = 0; i < questions.size() && bytes < round_bytes_max; ++i) {
       call->reach(i);
       auto text = workspace.state.query(*questions[i].text);
       QueryRound::Answer& answer = round->answers.emplace_back();

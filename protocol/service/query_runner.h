@@ -2,7 +2,9 @@
 
 // Answers queries with this machine's state of the service.
 
+#include <functional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include <tl/expected.hpp>
@@ -24,21 +26,29 @@ class QueryRunner {
     const LogSnapshots& snapshots;
   };
 
+  // A call of the service that changes nothing.
+  struct Question {
+    // One of the names in ServiceCall.
+    std::string_view function;
+    // Runs on the worker's thread, so it must own its data.
+    std::function<StateResult<std::string>(const ServiceState&)> answer;
+  };
+
   QueryRunner(const ServiceSetup& setup, Uses uses)
       : setup_(setup),
         uses_(uses),
         answered_(setup.host.scheduler()) {}
 
   // Replicator describes these two.
-  Result query(const QueryRequest& request, Instant deadline);
+  Result query(const Question& question, Consistency consistency, Instant deadline);
   QueryRound ask_round(std::vector<RoundQuestion> questions);
 
   // Ends the wait of the query or the round that has made `call`, if there is one.
   void note_crash(ServiceCallPtr call);
 
  private:
-  Result ask(const ServiceCallPtr& call, const std::string& question);
-  Result ask_by(Instant deadline, const std::string& question);
+  Result ask(const ServiceCallPtr& call, const Question& question);
+  Result ask_by(Instant deadline, const Question& question);
 
   const ServiceSetup& setup_;
   const Uses uses_;

@@ -10,7 +10,7 @@
 
 #include "protocol/service/command_intake.h"
 #include "protocol/service/log_applier.h"
-#include "protocol/service/query_runner.h"
+#include "protocol/service/state_dumps.h"
 
 namespace holdfast::protocol_service {
 namespace {
@@ -67,7 +67,8 @@ struct Replicator::Parts {
               .info = type.info,
               .has_info = type.has_info,
               .has_tick = type.has_tick,
-              .has_report = type.has_report},
+              .has_report = type.has_report,
+              .has_dump = type.has_dump},
         worker(setup, cursor, identity, std::move(type), queue) {}
 
   ServiceSetup setup;
@@ -79,7 +80,8 @@ struct Replicator::Parts {
   AnswerComparison comparison{setup, identity, results};
   SnapshotPause pause{setup};
   LogSnapshots snapshots{setup, identity, comparison, pause};
-  SnapshotSearch search{setup, {cursor, identity, worker, comparison, snapshots}};
+  ChangeFeed feed{setup};
+  SnapshotSearch search{setup, {cursor, identity, worker, comparison, snapshots, feed}};
   ServiceReports reports;
   ServiceLead lead{setup, cursor, search};
   IdentityWriter identity_writer{setup,
@@ -87,13 +89,16 @@ struct Replicator::Parts {
   OutageWatch outages{setup, {cursor, identity, worker, comparison, reports, lead}};
   ReportExchange exchange{setup, {cursor, identity, comparison, snapshots, reports, lead, outages}};
   SnapshotWriter writer{
-      setup, {cursor, identity, worker, comparison, pause, snapshots, reports, lead, exchange}};
+      setup,
+      {cursor, identity, worker, comparison, pause, snapshots, reports, lead, exchange, feed}};
   LogApplier applier{
-      setup, {cursor, identity, worker, results, comparison, snapshots, search, exchange, writer}};
+      setup,
+      {cursor, identity, worker, results, comparison, snapshots, search, exchange, writer, feed}};
   CommandIntake intake{
       setup,
       {cursor, identity, worker, results, comparison, snapshots, lead, identity_writer, outages}};
   QueryRunner queries{setup, {cursor, worker, comparison, snapshots}};
+  StateDumps dumps{setup, queries};
 };
 
 Replicator::Replicator(Host& host,
@@ -159,7 +164,28 @@ Replicator::Submitted Replicator::submit(Log::Writer& writer,
 }
 
 tl::expected<Answered, Failed> Replicator::query(const QueryRequest& request, Instant deadline) {
-  return parts_->queries.query(request, deadline);
+  const auto answer = [question = request.question](const ServiceState& state) {
+    return state.query(question);
+  };
+  return parts_->queries.query({ServiceCall::kQuery, answer}, request.consistency, deadline);
+}
+
+tl::expected<EventPage, Failed> Replicator::dump(const DumpRequest& request, Instant deadline) {
+  if (auto refusal = parts_->comparison.refusal()) return tl::unexpected(std::move(*refusal));
+  return parts_->dumps.page(request, deadline);
+}
+
+tl::expected<EventPage, Failed> Replicator::changes(Position from) const {
+  HOLDFAST_REQUIRE(!parts_->comparison.is_suspended() && !parts_->cursor.is_searching());
+  return parts_->feed.read(from);
+}
+
+bool Replicator::keeps_events_from(Position from) const {
+  return parts_->feed.keeps(from);
+}
+
+std::uint64_t Replicator::feed_bytes() const {
+  return parts_->feed.bytes();
 }
 
 QueryRound Replicator::ask_round(std::vector<RoundQuestion> questions) {
@@ -234,6 +260,7 @@ ServiceStatus Replicator::status() const {
 
 void Replicator::watch() {
   parts_->cursor.watch();
+  parts_->dumps.watch();
   const ServiceCallPtr slow = parts_->worker.watch();
   if (slow == nullptr) return;
   if (slow->name() == ServiceCall::kReport) parts_->reporter.turn_off("report() took too long");
@@ -305,6 +332,20 @@ std::string Replicator::digest() const {
   }
   if (const auto plain = parts.cursor.plain_entries()) add({plain->first.value, plain->last.value});
   return out + parts.results.digest();
+}
+
+void Replicator::check_state(Activity activity) const {
+  const Parts& parts = *parts_;
+  parts.cursor.check_state();
+  parts.worker.check_state();
+  parts.reporter.check_state();
+  parts.comparison.check_state();
+  parts.snapshots.check_state();
+  parts.feed.check_state();
+  parts.search.check_state();
+  parts.writer.check_state();
+  parts.intake.check_state(activity);
+  parts.dumps.check_state(activity);
 }
 
 const ServiceWorker& Replicator::worker() const {

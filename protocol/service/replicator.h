@@ -22,6 +22,8 @@
 #include <string_view>
 #include <vector>
 
+#include "protocol/env/amount.h"
+
 #include "protocol/client/messages.h"
 #include "protocol/host.h"
 #include "protocol/link/journal.h"
@@ -93,7 +95,7 @@ class Replicator final : public StateMachine {
     std::function<std::int64_t()> room = [] { return std::numeric_limits<std::int64_t>::max(); };
     // Sends a report to another member, which passes it to take_report().
     std::function<void(NodeId, const std::string&)> send_report = {};
-    // Called when the answers to queries may have changed.
+    // Called when the answers to queries may have changed, or there may be new events.
     std::function<void()> changed = [] {};
   };
 
@@ -129,6 +131,20 @@ class Replicator final : public StateMachine {
 
   // Asks the questions one after the other, between two commands.
   QueryRound ask_round(std::vector<RoundQuestion> questions);
+
+  // Returns a page of the service's dump().  The first page is asked for like a query, and has the
+  // same errors.  A later page fails with kNotReady if this machine no longer has that dump.
+  tl::expected<EventPage, Failed> dump(const DumpRequest& request, Instant deadline);
+
+  // Returns the next events from `from` on, which may be none, or an error of kind kTruncated.
+  // Never waits.  Requires: refusal_of_waiting() has no error.
+  tl::expected<EventPage, Failed> changes(Position from) const;
+
+  // True if the service emits events, and this machine has all of them from `from` on.
+  bool keeps_events_from(Position from) const;
+
+  // The size of the events that this machine keeps, as ServiceOptions::feed_bytes counts it.
+  std::uint64_t feed_bytes() const;
 
   // Returns the error for a query that wants to wait here, or nullopt if the service is ready.
   std::optional<Failed> refusal_of_waiting() const;
@@ -176,6 +192,8 @@ class Replicator final : public StateMachine {
   std::string digest() const;
 
   const ServiceWorker& worker() const;
+
+  void check_state(Activity activity) const;
 
  private:
   struct Parts;

@@ -12,6 +12,8 @@
 //     static constexpr holdfast::ServiceInfo info{.name = "counter", .newest = 2};
 //     void tick(holdfast::Leader& leader) const;
 //     void report(holdfast::ServiceMetrics& metrics) const;
+//     void dump(holdfast::Dump& out) const;  // for consumers that start late
+//     void check_state() const;              // only tests call it
 //   };
 //
 // The library calls one function at a time.  The state must depend only on the commands.
@@ -64,11 +66,26 @@ struct Command {
   std::string_view caller = {};
   // Receives the lines of log(), unless it is null.
   std::vector<std::string>* lines = nullptr;
+  // Receives the events of emit(), unless it is null.
+  std::vector<std::string>* events = nullptr;
 
   // Writes a line to the machine's log, except when the machine applies the command again.
   void log(std::string_view text) const {
     if (lines != nullptr) lines->emplace_back(text);
   }
+
+  // Adds an event to the service's feed of changes (docs/program/feed.md).  Like the answer, the
+  // events must depend only on the commands.
+  void emit(std::string event) const {
+    if (events != nullptr) events->push_back(std::move(event));
+  }
+};
+
+// Takes the events with which dump() describes the whole state to a consumer that starts late.
+struct Dump {
+  std::vector<std::string> events = {};
+
+  void emit(std::string event) { events.push_back(std::move(event)); }
 };
 
 // What tick() may do.  It runs only at the coordinator, so it must not change the state itself.
@@ -106,6 +123,10 @@ struct ServiceOptions {
   std::uint64_t snapshot_after_bytes = 16 << 20;
   // The pause between two calls of tick().
   Duration tick_interval = Duration::milliseconds(100);
+  // A machine keeps the latest events up to the first size.  While a hold asks for older ones, it
+  // keeps them up to the second size.  Each event counts with 128 bytes more than it has.
+  std::uint64_t feed_bytes = 16 << 20;
+  std::uint64_t held_feed_bytes = 256 << 20;
 };
 
 // An object of a service's class, whatever that class is.
@@ -120,6 +141,10 @@ class ServiceObject {
   virtual void tick(Leader& leader) = 0;
 
   virtual void report(ServiceMetrics&) const {}
+
+  virtual void dump(Dump&) const {}
+
+  virtual void check_state() const {}
 };
 
 struct ServiceType {
@@ -127,9 +152,10 @@ struct ServiceType {
   std::function<std::unique_ptr<ServiceObject>()> make;
   bool has_tick = false;
   ServiceInfo info = {.name = "service"};
-  // Whether the class declares its own `info`, and whether it has a function report().
+  // Whether the class declares its own `info`, and whether it has report() and dump().
   bool has_info = false;
   bool has_report = false;
+  bool has_dump = false;
 };
 
 namespace internal {
@@ -176,6 +202,13 @@ class ServiceObjectOf final : public ServiceObject {
     &T::report;
     service.report(metrics);
   };
+  static constexpr bool kHasDump = requires(const T& service, Dump& out) {
+    &T::dump;
+    service.dump(out);
+  };
+  static constexpr bool kHasCheck = requires(const T& service) {
+    { service.check_state() } -> std::same_as<void>;
+  };
 
   template <typename... Arguments>
   explicit ServiceObjectOf(const Arguments&... arguments) : service_(arguments...) {}
@@ -198,6 +231,14 @@ class ServiceObjectOf final : public ServiceObject {
     if constexpr (kHasReport) service_.report(metrics);
   }
 
+  void dump([[maybe_unused]] Dump& out) const override {
+    if constexpr (kHasDump) service_.dump(out);
+  }
+
+  void check_state() const override {
+    if constexpr (kHasCheck) service_.check_state();
+  }
+
  private:
   T service_;
 };
@@ -213,7 +254,8 @@ ServiceType service_type(Arguments... arguments) {
           ServiceObjectOf<T>::kHasTick,
           kInfo,
           internal::HasServiceInfo<T>,
-          ServiceObjectOf<T>::kHasReport};
+          ServiceObjectOf<T>::kHasReport,
+          ServiceObjectOf<T>::kHasDump};
 }
 
 }  // namespace holdfast

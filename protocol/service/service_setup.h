@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 
+#include "protocol/model/points.h"
 #include "protocol/service/replicator.h"
 #include "protocol/service/reports.h"
 
@@ -17,11 +18,12 @@ namespace holdfast::protocol_service {
 struct ServiceSetup {
   Host& host;
   const ReplicatorSettings settings;
-  // These four are copies from ServiceType.
+  // These five are copies from ServiceType.
   const ServiceInfo info;
   const bool has_info;
   const bool has_tick;
   const bool has_report;
+  const bool has_dump;
   Replicator::Surroundings surroundings = {};
 
   Instant now() const { return host.scheduler().now(); }
@@ -32,6 +34,15 @@ struct ServiceSetup {
 
   ServiceReports::Voters voters() const {
     return {host.node().members().now(), host.node().options().self, now()};
+  }
+
+  void reach(Point point) const { host.node().ports().tracer.reach(point); }
+
+  std::uint64_t entry_bytes_max() const { return host.node().options().entry_bytes_max; }
+
+  // A page of events ends at this size, unless its first command or event is larger.
+  std::uint64_t event_page_bytes() const {
+    return std::min(lowered(Limit::kEventPage, std::uint64_t{256} << 10), entry_bytes_max());
   }
 
   // How many bytes may be written before the disk is nearly full.

@@ -4,10 +4,16 @@
 #include <new>
 #include <utility>
 
+#include "protocol/env/check.h"
+
 #include "protocol/fiber/fiber.h"
 
 namespace holdfast::protocol_service {
 namespace {
+
+// A snapshot that has events begins with this number, which is no position.  That of a service
+// without events begins with the position of its last command, as in release 0.4.0.
+constexpr std::uint64_t kEventsFollow = ~std::uint64_t{0};
 
 // Runs `call`, and turns an exception into an error that names `function`, the user's function.
 template <typename Call>
@@ -64,7 +70,9 @@ StateResult<CommandResult> ServiceState::apply(const ServiceRecord& command,
                                                std::vector<std::string>* lines) {
   if (auto known = sessions_.find(command, position)) return std::move(*known);
   const bool is_from_tick = command.kind == ServiceRecord::Kind::kTick;
+  HOLDFAST_REQUIRE(object_ != nullptr && position > last_command_, position, last_command_);
   Payload answer;
+  std::vector<std::string> events;
   const StateResult<> applied = catching("apply()", [&] {
     answer = std::make_shared<const std::string>(object_->apply({command.bytes,
                                                                  position.value,
@@ -73,7 +81,8 @@ StateResult<CommandResult> ServiceState::apply(const ServiceRecord& command,
                                                                  context_.version,
                                                                  context_.resumed_ms,
                                                                  command.caller,
-                                                                 lines}));
+                                                                 lines,
+                                                                 &events}));
   });
   if (!applied) {
     StateError error = applied.error();
@@ -82,7 +91,10 @@ StateResult<CommandResult> ServiceState::apply(const ServiceRecord& command,
   }
   sessions_.add(command, position, answer);
   last_command_ = position;
-  return CommandResult{.position = position, .answer = std::move(answer)};
+  CommandResult result{.position = position, .answer = std::move(answer)};
+  if (!events.empty())
+    result.events = std::make_shared<const std::vector<std::string>>(std::move(events));
+  return result;
 }
 
 StateResult<std::string> ServiceState::query(std::string_view question) const {
@@ -90,6 +102,11 @@ StateResult<std::string> ServiceState::query(std::string_view question) const {
   return catching("query()", [&] { answer = object_->query(question); }).map([&] {
     return std::move(answer);
   });
+}
+
+StateResult<Dump> ServiceState::dump() const {
+  Dump out;
+  return catching("dump()", [&] { object_->dump(out); }).map([&] { return std::move(out); });
 }
 
 StateResult<> ServiceState::tick(Leader& leader) {
@@ -103,22 +120,29 @@ StateResult<ServiceMetrics> ServiceState::report() const {
   });
 }
 
-StateResult<std::uint64_t> ServiceState::save(Sink* out) const {
+StateResult<std::uint64_t> ServiceState::save(Sink* out, const KeptEvents& events) const {
   HashingSink sink(out);
   sink.set_version(context_.version);
-  return catching("save()", [&] { sink.write(last_command_.value, sessions_, *object_); }).map([&] {
-    return sink.hash();
+  const StateResult<> saved = catching("save()", [&] {
+    if (out != nullptr && events.has_begun()) out->write(kEventsFollow, events);
+    sink.write(last_command_.value, sessions_, *object_);
   });
+  return saved.map([&] { return sink.hash(); });
 }
 
-StateResult<> ServiceState::restore(Source& in) {
+StateResult<KeptEvents> ServiceState::restore(Source& in) {
   in.set_version(context_.version);
-  StateResult<> restored = reset().and_then([&] {
-    return catching("restore()", [&] { in.read(last_command_.value, sessions_, *object_); });
+  KeptEvents events;
+  const StateResult<> restored = reset().and_then([&] {
+    return catching("restore()", [&] {
+      in.read(last_command_.value);
+      if (last_command_.value == kEventsFollow) in.read(events, last_command_.value);
+      in.read(sessions_, *object_);
+    });
   });
   if (restored && !in.at_end())
     return tl::unexpected(StateError{"restore() read less than save() wrote"});
-  return restored;
+  return restored.map([&] { return std::move(events); });
 }
 
 }  // namespace holdfast::protocol_service

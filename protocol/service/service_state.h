@@ -2,8 +2,8 @@
 
 // The replicated state of a service: the user's object and the clients' sessions.  This is the only
 // code that calls that object.  Its calls may block, and never overlap.  An exception of the object
-// becomes an error text, after which the state is unusable, except for one from query()
-// or report().
+// becomes an error text, after which the state is unusable, except for one from query(),
+// dump() or report().
 
 #include <cstddef>
 #include <cstdint>
@@ -57,13 +57,19 @@ class ServiceState {
                                    std::uint64_t time_ms,
                                    std::vector<std::string>* lines = nullptr);
   StateResult<std::string> query(std::string_view question) const;
+  StateResult<Dump> dump() const;
   StateResult<> tick(Leader& leader);
 
   StateResult<ServiceMetrics> report() const;
 
   // Returns a hash of the saved values, which is never 0.  If `out` is null, they are only hashed.
-  StateResult<std::uint64_t> save(Sink* out) const;
-  StateResult<> restore(Source& in);
+  // `events` go into the snapshot too, but not into the hash, because machines may keep more or
+  // fewer of them.
+  StateResult<std::uint64_t> save(Sink* out, const KeptEvents& events = {}) const;
+  // Returns the events that the snapshot has.
+  StateResult<KeptEvents> restore(Source& in);
+
+  void check_state() const { sessions_.check_state(); }
 
   // The position of the last command that the object has applied, or 0.
   Position last_command() const { return last_command_; }

@@ -43,6 +43,8 @@ class ServiceCall {
   static constexpr std::string_view kRestore = "restore()";
   static constexpr std::string_view kTick = "tick()";
   static constexpr std::string_view kReport = "report()";
+  static constexpr std::string_view kDump = "dump()";
+  static constexpr std::string_view kCheckState = "check_state()";
   static constexpr std::string_view kSpool = "the temporary file";
 
   // `name` must outlive this object.
@@ -135,6 +137,16 @@ class ServiceWorker {
   const ServiceWorkspace& workspace() const {
     HOLDFAST_REQUIRE(queue_ == nullptr);
     return *workspace_;
+  }
+
+  // These two read the workspace, so no job may run on another thread.
+  std::size_t sessions() const { return workspace_->state.sessions(); }
+
+  void check_state() const {
+    workspace_->state.check_state();
+    workspace_->outgoing.check_state();
+    workspace_->incoming.check_state();
+    HOLDFAST_CHECK(queue_ != nullptr || calls_.empty());
   }
 
  private:

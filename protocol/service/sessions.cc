@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "protocol/env/check.h"
 #include "protocol/env/hash.h"
 
 namespace holdfast::protocol_service {
@@ -29,17 +30,18 @@ std::optional<CommandResult> Sessions::find(const ServiceRecord& command, Positi
 
 void Sessions::add(const ServiceRecord& command, Position position, Payload answer) {
   if (command.key == IdempotencyKey{}) return;
+  HOLDFAST_REQUIRE(answer != nullptr && position > expired_upto_, position, expired_upto_);
   erase(command.key.client);
   insert(command.key.client,
          {command.key.sequence, position, hash_bytes(command.bytes), std::move(answer)});
-  while (size() > limits_.sessions || (size() > 1 && answer_bytes_ > limits_.answer_bytes)) {
+  while (size() > sessions_max_ || (size() > 1 && answer_bytes_.used() > answer_bytes_.limit())) {
     expired_upto_ = clients_by_age_.begin()->first;
     erase(clients_by_age_.begin()->second);
   }
 }
 
 void Sessions::insert(std::uint64_t client, Session session) {
-  answer_bytes_ += session.answer->size();
+  answer_bytes_.add(session.answer->size());
   clients_by_age_.emplace_hint(clients_by_age_.end(), session.position, client);
   sessions_.emplace(client, std::move(session));
 }
@@ -47,7 +49,7 @@ void Sessions::insert(std::uint64_t client, Session session) {
 void Sessions::erase(std::uint64_t client) {
   const auto found = sessions_.find(client);
   if (found == sessions_.end()) return;
-  answer_bytes_ -= found->second.answer->size();
+  answer_bytes_.remove(found->second.answer->size());
   clients_by_age_.erase(found->second.position);
   sessions_.erase(found);
 }
@@ -58,7 +60,21 @@ void Sessions::save(Sink& out) const {
     out.write(client, last.sequence, last.position.value, last.command_hash, *last.answer);
 }
 
+void Sessions::check_state() const {
+  HOLDFAST_CHECK(clients_by_age_.size() == size(), clients_by_age_.size(), size());
+  std::uint64_t bytes = 0;
+  for (const auto& [client, last] : sessions_) {
+    const auto aged = clients_by_age_.find(last.position);
+    HOLDFAST_CHECK(aged != clients_by_age_.end() && aged->second == client, last.position);
+    HOLDFAST_CHECK(last.position > expired_upto_, last.position, expired_upto_);
+    bytes += last.answer->size();
+  }
+  HOLDFAST_CHECK(answer_bytes_.used() == bytes, answer_bytes_.used(), bytes);
+  HOLDFAST_CHECK(size() <= sessions_max_ && (size() <= 1 || bytes <= answer_bytes_.limit()), bytes);
+}
+
 void Sessions::restore(Source& in) {
+  HOLDFAST_REQUIRE(sessions_.empty());
   std::uint64_t count = 0;
   for (in.read(expired_upto_.value, count); count > 0; --count) {
     std::uint64_t client = 0;

@@ -8,6 +8,9 @@
 #include <map>
 #include <optional>
 
+#include "protocol/env/amount.h"
+
+#include "protocol/service/kept_events.h"
 #include "protocol/service/records.h"
 #include "protocol/service/snapshot_streams.h"
 
@@ -25,6 +28,8 @@ struct CommandResult {
   Kind kind = Kind::kAnswered;
   Position position = {};
   Payload answer = {};
+  // Set only if the command has been applied just now.
+  EmittedEvents events = {};
 };
 
 // The oldest sessions expire while one of these limits is exceeded.  The limits decide which
@@ -37,7 +42,9 @@ struct SessionLimits {
 
 class Sessions {
  public:
-  explicit Sessions(SessionLimits limits) : limits_(limits) {}
+  explicit Sessions(SessionLimits limits)
+      : sessions_max_(limits.sessions),
+        answer_bytes_(limits.answer_bytes) {}
 
   // Returns the result of the command at `position`, or nullopt if it is to be applied.
   std::optional<CommandResult> find(const ServiceRecord& command, Position position) const;
@@ -51,6 +58,8 @@ class Sessions {
   // Requires: the table is empty.
   void restore(Source& in);
 
+  void check_state() const;
+
  private:
   struct Session {
     std::uint64_t sequence = 0;
@@ -62,10 +71,10 @@ class Sessions {
   void insert(std::uint64_t client, Session session);
   void erase(std::uint64_t client);
 
-  SessionLimits limits_;
+  std::size_t sessions_max_;
   std::map<std::uint64_t, Session> sessions_;
   std::map<Position, std::uint64_t> clients_by_age_;
-  std::uint64_t answer_bytes_ = 0;
+  Amount answer_bytes_;
   // The position of the last command whose session has expired.
   Position expired_upto_;
 };

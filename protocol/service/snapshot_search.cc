@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <string>
+#include <utility>
 
 #include "protocol/env/check.h"
 
@@ -15,13 +16,19 @@ void SnapshotSearch::begin(Position from) {
 
 void SnapshotSearch::pass_over(Position from) {
   HOLDFAST_REQUIRE(uses_.identity.is_too_old(), from);
+  setup_.reach(Point::kVersionPassedOver);
   goal_ = Goal::kNewerVersion;
   begin(from);
 }
 
 bool SnapshotSearch::has_passed_over() const {
-  HOLDFAST_CHECK(goal_ == Goal::kAnySnapshot || uses_.cursor.is_searching());
   return goal_ == Goal::kNewerVersion;
+}
+
+void SnapshotSearch::check_state() const {
+  HOLDFAST_CHECK(goal_ == Goal::kAnySnapshot || uses_.cursor.is_searching());
+  if (uses_.cursor.is_searching())
+    HOLDFAST_CHECK(searched_ <= uses_.cursor.unread(), searched_, uses_.cursor.unread());
 }
 
 void SnapshotSearch::take(const Follower::Batch& batch) {
@@ -97,7 +104,8 @@ bool SnapshotSearch::saves_as(const ServiceRecord& end) {
 void SnapshotSearch::restore(const ServiceRecord& end) {
   const Position mark = uses_.snapshots.unfinished()->mark;
   uses_.identity.restore(end);
-  uses_.worker.restore(mark);
+  WatchedWorker::Restored restored = uses_.worker.restore(mark);
+  uses_.feed.restore(std::move(restored.events), restored.last_command);
   const bool is_same = saves_as(end);
   uses_.snapshots.adopt();
   uses_.comparison.restore(end);

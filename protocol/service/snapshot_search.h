@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <optional>
 
+#include "protocol/service/change_feed.h"
 #include "protocol/service/log_snapshots.h"
 #include "protocol/service/watched_worker.h"
 
@@ -20,6 +21,7 @@ class SnapshotSearch {
     WatchedWorker& worker;
     AnswerComparison& comparison;
     LogSnapshots& snapshots;
+    ChangeFeed& feed;
   };
 
   SnapshotSearch(const ServiceSetup& setup, Uses uses) : setup_(setup), uses_(uses) {}
@@ -39,6 +41,8 @@ class SnapshotSearch {
 
   // True if the present search has left out commands or a snapshot because of their version.
   bool has_passed_over() const;
+
+  void check_state() const;
 
  private:
   enum class Goal : std::uint8_t { kAnySnapshot, kNewerVersion };

@@ -1,6 +1,7 @@
 #include "protocol/service/snapshot_writer.h"
 
 #include <algorithm>
+#include <memory>
 #include <utility>
 #include <vector>
 
@@ -131,6 +132,7 @@ void SnapshotWriter::save() {
   const std::uint64_t free = setup_.free_bytes();
   outgoing_ = Outgoing::kFilled;
   auto job = [snapshot = *uses_.snapshots.unfinished(),
+              events = std::make_shared<const KeptEvents>(uses_.feed.kept()),
               first = setup_.settings.piece_bytes,
               room,
               free](ServiceWorkspace& workspace) mutable {
@@ -138,7 +140,7 @@ void SnapshotWriter::save() {
     place.bytes_max = free / kSnapshotCopies;
     Spool& spool = workspace.outgoing = Spool(std::move(place));
     SpoolSink sink(spool, first, std::min(kPieceBytesMax, room));
-    return workspace.state.save(&sink).map([&](std::uint64_t state) {
+    return workspace.state.save(&sink, *events).map([&](std::uint64_t state) {
       sink.finish();
       snapshot.vote.state = state;
       snapshot.sum = spool.sum();
@@ -149,6 +151,11 @@ void SnapshotWriter::save() {
   };
   saved_ = *uses_.worker.run(ServiceCall::kSave, job);
   uses_.snapshots.note_saved(saved_->snapshot);
+}
+
+void SnapshotWriter::check_state() const {
+  HOLDFAST_CHECK(!is_writing() || !saved_ || has_spooled());
+  HOLDFAST_CHECK(!saved_ || saved_->setback || saved_->snapshot.vote.state != 0);
 }
 
 void SnapshotWriter::free_spool() {
@@ -197,6 +204,7 @@ std::optional<SnapshotWriter::Setback> SnapshotWriter::await_votes(const LogSnap
 }
 
 ServiceRecord SnapshotWriter::end_of(const LogSnapshot& snapshot) const {
+  HOLDFAST_REQUIRE(snapshot.sum.size > 0, snapshot.mark);
   ServiceRecord end{.kind = ServiceRecord::Kind::kEnd,
                     .mark = snapshot.mark,
                     .size = snapshot.sum.size,

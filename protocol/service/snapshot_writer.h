@@ -29,6 +29,7 @@ class SnapshotWriter {
     const ServiceReports& reports;
     ServiceLead& lead;
     const ReportExchange& exchange;
+    const ChangeFeed& feed;
   };
 
   SnapshotWriter(const ServiceSetup& setup, Uses uses) : setup_(setup), uses_(uses) {}
@@ -58,6 +59,8 @@ class SnapshotWriter {
   // Frees the saved state once write() has ended.  write() cannot do that itself, because its fiber
   // cannot wait for the worker after it was cancelled.
   void free_spool();
+
+  void check_state() const;
 
   // These three are for the model checker.
   bool is_writing() const { return stage_ == Stage::kWriting; }

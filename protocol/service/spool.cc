@@ -6,6 +6,8 @@
 #include <stdexcept>
 #include <system_error>
 
+#include "protocol/env/check.h"
+
 #include "protocol/service/records.h"
 
 namespace holdfast::protocol_service {
@@ -51,7 +53,19 @@ std::string Spool::get(std::size_t index) {
   return "";
 }
 
+void Spool::check_state() const {
+  PieceSum counted;
+  for (const Piece& piece : pieces_) {
+    HOLDFAST_CHECK(piece.offset == counted.size, piece.offset, counted.size);
+    counted.add(piece.size, piece.hash);
+  }
+  HOLDFAST_CHECK(!error_.empty() || counted == sum_, counted.size, sum_.size);
+  HOLDFAST_CHECK(place_.files == nullptr || memory_.size() <= place_.memory_bytes, memory_.size());
+  HOLDFAST_CHECK(error_number_ == 0 || !error_.empty(), error_number_);
+}
+
 int Spool::open_file() {
+  HOLDFAST_REQUIRE(place_.files != nullptr && file_ == nullptr);
   Files& files = *place_.files;
   const std::string path = place_.folder + "/spool";
   if (!files.exists(place_.folder)) {

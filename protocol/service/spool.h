@@ -62,6 +62,8 @@ class Spool {
 
   const PieceSum& sum() const { return sum_; }
 
+  void check_state() const;
+
  private:
   struct Piece {
     std::uint64_t offset = 0;

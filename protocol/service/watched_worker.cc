@@ -45,17 +45,21 @@ std::vector<WatchedWorker::AppliedCommand> WatchedWorker::apply(std::vector<Entr
     return batch;
   });
   applying_.reset();
+  HOLDFAST_CHECK(done->commands.size() == applying->commands.size());
   sessions_ = done->sessions;
   return std::move(done->commands);
 }
 
-void WatchedWorker::restore(Position mark) {
+WatchedWorker::Restored WatchedWorker::restore(Position mark) {
   HOLDFAST_REQUIRE(cursor_.is_searching(), mark);
-  sessions_ = *run(ServiceCall::kRestore, [mark](ServiceWorkspace& workspace) {
+  Restored restored = *run(ServiceCall::kRestore, [mark](ServiceWorkspace& workspace) {
     Spool spool = std::exchange(workspace.incoming, {});
     SpoolSource source(spool);
     return workspace.state.restore(source)
-        .map([&] { return workspace.state.sessions(); })
+        .map([&](KeptEvents events) {
+          return Restored{
+              std::move(events), workspace.state.last_command(), workspace.state.sessions()};
+        })
         .map_error([&](StateError error) {
           error.text.insert(0,
                             "with the snapshot at position " + std::to_string(mark.value) + ", ");
@@ -63,6 +67,17 @@ void WatchedWorker::restore(Position mark) {
           return error;
         });
   });
+  sessions_ = restored.sessions;
+  return restored;
+}
+
+void WatchedWorker::check_state() const {
+  worker_.check_state();
+  HOLDFAST_CHECK(applying_ == nullptr || !cursor_.is_searching());
+  HOLDFAST_CHECK(!watched_.is_logged || watched_.call != nullptr);
+  // The copy lags while a job that changes the sessions is open.
+  if (applying_ == nullptr && !cursor_.is_searching())
+    HOLDFAST_CHECK(sessions_ == worker_.sessions(), sessions_, worker_.sessions());
 }
 
 std::uint64_t WatchedWorker::hash_state() {

@@ -26,6 +26,13 @@ class WatchedWorker {
     std::vector<std::string> lines = {};
   };
 
+  // What the member's thread needs of a restored snapshot.
+  struct Restored {
+    KeptEvents events;
+    Position last_command;
+    std::size_t sessions = 0;
+  };
+
   // `queue` is that of ServiceWorker.
   WatchedWorker(const ServiceSetup& setup,
                 const LogCursor& cursor,
@@ -56,7 +63,7 @@ class WatchedWorker {
 
   // Restores the snapshot in ServiceWorkspace::incoming, which begins at `mark`.  Requires: this
   // machine searches for a snapshot.
-  void restore(Position mark);
+  Restored restore(Position mark);
 
   // Returns a hash of the values that the service's save() writes.
   std::uint64_t hash_state();
@@ -84,6 +91,8 @@ class WatchedWorker {
   std::string trouble() const;
 
   const ServiceWorker& inner() const { return worker_; }
+
+  void check_state() const;
 
  private:
   // The commands that one job applies.
@@ -131,6 +140,8 @@ class MetricsReporter {
   const ServiceMetrics& metrics() const { return metrics_; }
 
   std::string trouble() const;
+
+  void check_state() const { HOLDFAST_CHECK(is_on() || metrics_.samples().empty()); }
 
  private:
   bool is_on() const { return failure_.empty(); }

@@ -34,12 +34,14 @@ using real::Answered;
 using real::Consistency;
 using real::Entries;
 using real::ErrorKind;
+using real::EventPage;
 using real::Failed;
 using real::Followed;
 using real::Gap;
 using real::MemberStatus;
 using real::ReadEntry;
 using real::ReadRequest;
+using real::ServiceEvent;
 
 // TLS certificates of a client.
 using real::Tls;

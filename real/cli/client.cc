@@ -19,6 +19,7 @@
 #include "protocol/text/units.h"
 
 #include "real/cli/call.h"
+#include "real/cli/changes.h"
 #include "real/cli/input/line_reader.h"
 #include "real/cli/many_lines.h"
 #include "real/cli/readers.h"
@@ -540,6 +541,7 @@ void add_client_commands(CLI::App& app,
   add_append(app, output, done);
   add_submit(app, output, done);
   add_query(app, output, done);
+  add_changes_command(app, output, done);
   add_truncate(app, done);
   add_hand_over(app, done);
   add_status(app, output, done);

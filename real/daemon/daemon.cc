@@ -420,6 +420,8 @@ class Daemon final : public MemberPorts {
             .watches = server_.dispatcher().watches(),
             .of_service =
                 server_.service() == nullptr ? ServiceMetrics() : server_.service()->metrics(),
+            .consumers = server_.dispatcher().consumers(),
+            .feed_bytes = server_.service() == nullptr ? 0 : server_.service()->feed_bytes(),
             .fetched_bytes = member_.node().fetched_bytes(),
             .restarted_after_failure = member_.flight().restarted_after_failure()};
   }

@@ -236,6 +236,12 @@ void add_service(const AddGauge& gauge, const MetricsSnapshot& now, std::size_t 
   gauge("holdfast_service_watches",
         "Queries that wait for their answer to change",
         static_cast<double>(now.watches));
+  gauge("holdfast_service_consumers",
+        "Consumers that wait for the service's next event",
+        static_cast<double>(now.consumers));
+  gauge("holdfast_service_feed_bytes",
+        "The size of the service's events that this machine keeps",
+        static_cast<double>(now.feed_bytes));
   gauge("holdfast_service_metrics_left_out",
         "Samples of the service's report() with an invalid or reserved name or label, or beyond "
         "10000",

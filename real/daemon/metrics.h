@@ -69,6 +69,9 @@ struct MetricsSnapshot {
   // The waiting queries of a service, and the result of its report().
   std::size_t watches = 0;
   ServiceMetrics of_service{};
+  // The consumers that wait for events of the service, and the size of the events that are kept.
+  std::size_t consumers = 0;
+  std::uint64_t feed_bytes = 0;
   std::uint64_t fetched_bytes = 0;
   // See FlightRecord.
   std::uint64_t restarted_after_failure = 0;

@@ -255,7 +255,9 @@ constexpr std::tuple kBodyFields{
     std::pair(&client::Request::has_submit, &client::Request::mutable_submit),
     std::pair(&client::Request::has_query, &client::Request::mutable_query),
     std::pair(&client::Request::has_watch, &client::Request::mutable_watch),
-    std::pair(&client::Request::has_service, &client::Request::mutable_service)};
+    std::pair(&client::Request::has_service, &client::Request::mutable_service),
+    std::pair(&client::Request::has_changes, &client::Request::mutable_changes),
+    std::pair(&client::Request::has_dump, &client::Request::mutable_dump)};
 static_assert(std::tuple_size_v<decltype(kBodyFields)> ==
                   std::variant_size_v<decltype(Request::body)>,
               "add the field of the new kind of request to kBodyFields");
@@ -604,17 +606,18 @@ bool parse(const client::HandedOver& in, Response& out) {
 }
 
 bool parse_body(const client::Response& in, Response& out) {
-  static_assert(std::variant_size_v<decltype(Response::body)> == 12,
+  static_assert(std::variant_size_v<decltype(Response::body)> == 13,
                 "count and parse the new kind of response in this function");
   const int carried = in.has_failed() + in.has_written() + in.has_entries() + in.has_status() +
                       in.has_caught_up() + in.has_handed_over() + in.has_member_list() +
                       in.has_branch() + in.has_found() + in.has_retention() + in.has_appended() +
-                      in.has_answered();
+                      in.has_answered() + in.has_event_page();
   if (carried != 1) return false;
   if (in.has_failed()) return parse(in.failed(), out);
   if (in.has_written()) return parse(in.written(), out);
   if (in.has_appended()) return parse(in.appended(), out);
   if (in.has_answered()) return parse_service(in.answered(), out);
+  if (in.has_event_page()) return parse_service(in.event_page(), out);
   if (in.has_entries()) return parse(in.entries(), out);
   if (in.has_status()) return parse(in.status(), out);
   if (in.has_handed_over()) return parse(in.handed_over(), out);

@@ -65,6 +65,52 @@ inline bool parse(const client::ServiceRequest& in, Request& out) {
          in.purpose() <= static_cast<std::uint32_t>(Purpose::kRaiseVersion);
 }
 
+inline void print(const ChangesRequest& in, client::Request& out) {
+  out.mutable_changes()->set_from(in.from.value);
+}
+
+inline bool parse(const client::ChangesRequest& in, Request& out) {
+  out.body = ChangesRequest{Position{in.from()}};
+  return whole(in) && is_position(in.from());
+}
+
+inline void print_service(const DumpRequest& in, client::DumpRequest& out) {
+  out.set_hash(in.hash);
+  out.set_offset(in.offset);
+}
+
+inline void print(const DumpRequest& in, client::Request& out) {
+  print_service(in, *out.mutable_dump());
+}
+
+inline bool parse(const client::DumpRequest& in, Request& out) {
+  out.body = DumpRequest{in.hash(), in.offset()};
+  return whole(in);
+}
+
+inline void print(const EventPage& in, client::Response& out) {
+  client::EventPage& page = *out.mutable_event_page();
+  for (const ServiceEvent& event : in.events) {
+    page.add_positions(event.position.value);
+    page.add_events(event.bytes);
+  }
+  page.set_next(in.next.value);
+  if (in.rest) print_service(*in.rest, *page.mutable_rest());
+}
+
+inline bool parse_service(const client::EventPage& in, Response& out) {
+  if (!whole(in) || in.positions_size() != in.events_size() || !is_position(in.next()))
+    return false;
+  EventPage page{.next = Position{in.next()}};
+  for (int i = 0; i < in.events_size(); ++i) {
+    if (in.positions(i) >= in.next()) return false;
+    page.events.push_back({Position{in.positions(i)}, in.events(i)});
+  }
+  if (in.has_rest()) page.rest = DumpRequest{in.rest().hash(), in.rest().offset()};
+  out.body = std::move(page);
+  return !in.has_rest() || whole(in.rest());
+}
+
 inline void print(const Answered& in, client::Response& out) {
   out.mutable_answered()->set_position(in.position.value);
   out.mutable_answered()->set_answer(in.answer);

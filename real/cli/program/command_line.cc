@@ -52,24 +52,24 @@ constexpr const char* kFooter =
     "docs/reference/exit-codes.md says what to do.";
 
 std::vector<CommandGroup> command_groups() {
-  return {
-      {"Start a cluster",
-       {"new-cluster", "apply", "new-client", "install", "init", "import-mesos"}},
-      {"Use the log, or its service", {"append", "read", "tail", "truncate", "submit", "query"}},
-      {"Watch a cluster", {"status", "doctor", "listeners", "bench"}},
-      {"Change a cluster",
-       {"member",
-        "new-member",
-        "new-listener",
-        "hand-over",
-        "retention",
-        "roles",
-        "service",
-        "renew-certificates",
-        "revoke",
-        "upgrade"}},
-      {"Back up and restore", {"backup", "check-backup", "restore"}},
-      {"Examine and repair", {"check", "dump", "catchup", "rescue"}}};
+  return {{"Start a cluster",
+           {"new-cluster", "apply", "new-client", "install", "init", "import-mesos"}},
+          {"Use the log, or its service",
+           {"append", "read", "tail", "truncate", "submit", "query", "changes"}},
+          {"Watch a cluster", {"status", "doctor", "listeners", "bench"}},
+          {"Change a cluster",
+           {"member",
+            "new-member",
+            "new-listener",
+            "hand-over",
+            "retention",
+            "roles",
+            "service",
+            "renew-certificates",
+            "revoke",
+            "upgrade"}},
+          {"Back up and restore", {"backup", "check-backup", "restore"}},
+          {"Examine and repair", {"check", "dump", "catchup", "rescue"}}};
 }
 
 Manual manual() {
@@ -115,7 +115,7 @@ void refuse_empty_values(CLI::App& app) {
 }
 
 void add_raw_flags(CLI::App& app, Output& output) {
-  for (const char* const name : {"read", "tail", "submit", "query"}) {
+  for (const char* const name : {"read", "tail", "submit", "query", "changes"}) {
     app.get_subcommand(name)
         ->add_flag_callback(
             "--raw",

@@ -136,6 +136,27 @@ void ReadCall::OnWriteDone(bool ok) {
   });
 }
 
+void FeedCall::write(const EventPage& page) {
+  if (const auto refusal = caller().refusal_if_expired()) return fail(*refusal);
+  v1::EventPage out;
+  for (const ServiceEvent& event : page.events) {
+    v1::Event& added = *out.add_events();
+    added.set_position(event.position.value);
+    added.set_event(event.bytes);
+  }
+  out.set_next(page.next.value);
+  out.set_cluster(config().cluster);
+  outgoing_ = payload_of(out);
+  StartWrite(&outgoing_);
+}
+
+void FeedCall::OnWriteDone(bool ok) {
+  post([this, ok] {
+    outgoing_.Clear();
+    ok ? written() : cancel();
+  });
+}
+
 void WatchCall::write(const protocol_client::Answered& answered) {
   if (const auto refusal = caller().refusal_if_expired()) return fail(*refusal);
   v1::QueryResponse out;

@@ -21,6 +21,7 @@
 #include <grpcpp/support/server_callback.h>
 
 #include "protocol/server/rpc/append_stream_call.h"
+#include "protocol/server/rpc/feed_call.h"
 #include "protocol/server/rpc/read_call.h"
 #include "protocol/server/rpc/watch_call.h"
 
@@ -188,6 +189,18 @@ class WatchCall final
 
  private:
   void write(const protocol_client::Answered& answered) override;
+
+  grpc::ByteBuffer outgoing_;
+};
+
+class FeedCall final : public ReactorCall<grpc::ServerWriteReactor<grpc::ByteBuffer>, RpcFeedCall> {
+ public:
+  using ReactorCall::ReactorCall;
+
+  void OnWriteDone(bool ok) override;
+
+ private:
+  void write(const EventPage& page) override;
 
   grpc::ByteBuffer outgoing_;
 };

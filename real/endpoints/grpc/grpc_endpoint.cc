@@ -87,8 +87,10 @@ using WritesAndReads = v1::Log::WithRawCallbackMethod_Read<
     v1::Log::WithRawCallbackMethod_Tail<v1::Log::WithRawCallbackMethod_CatchUp<Writes>>>;
 using WithService = v1::Log::WithRawCallbackMethod_Submit<
     v1::Log::WithRawCallbackMethod_Query<v1::Log::WithRawCallbackMethod_Watch<WritesAndReads>>>;
-using AllMethods = v1::Log::WithRawCallbackMethod_Status<v1::Log::WithRawCallbackMethod_Members<
-    v1::Log::WithRawCallbackMethod_ChangeMembers<WithService>>>;
+using WithFeed =
+    v1::Log::WithRawCallbackMethod_Changes<v1::Log::WithRawCallbackMethod_Dump<WithService>>;
+using AllMethods = v1::Log::WithRawCallbackMethod_Status<
+    v1::Log::WithRawCallbackMethod_Members<v1::Log::WithRawCallbackMethod_ChangeMembers<WithFeed>>>;
 
 class GrpcEndpoint final : public ClientEndpoint, private AllMethods {
  public:
@@ -295,6 +297,19 @@ class GrpcEndpoint final : public ClientEndpoint, private AllMethods {
                               .text = "`previous` is from another cluster; watch without it"};
     }
     return begin(std::make_shared<WatchCall>(calls_, *context, std::move(watching)));
+  }
+
+  grpc::ServerWriteReactor<Bytes>* Changes(Context* context, const Bytes* in) override {
+    v1::ChangesRequest request;
+    RpcFeeding feeding{.wrong = parse(in, request)};
+    feeding.next = ChangesRequest{Position{std::min(request.from(), Position::max().value)}};
+    return begin(std::make_shared<FeedCall>(calls_, *context, std::move(feeding)));
+  }
+
+  grpc::ServerWriteReactor<Bytes>* Dump(Context* context, const Bytes* in) override {
+    v1::DumpRequest request;
+    RpcFeeding feeding{.next = DumpRequest{}, .wrong = parse(in, request)};
+    return begin(std::make_shared<FeedCall>(calls_, *context, std::move(feeding)));
   }
 
   grpc::ServerWriteReactor<Bytes>* Read(Context* context, const Bytes* in) override {

@@ -4,7 +4,7 @@ holdfast_layer(testing_services
     programs.h running_code.h saved_values.h service_operator.h service_properties.h service_run.h simulated_service.h
     simulation.h user_object.h
   SOURCES checked_service.cc checked_service_trials.cc client_session.cc damaged_commands.cc end_conditions.cc
-    explored_service.cc failing_allocation.cc metric_rules.cc saved_values.cc user_object.cc
+    explored_service.cc failing_allocation.cc feed_consumer.cc metric_rules.cc saved_values.cc user_object.cc
     NEXT_UNIT programs.cc service_operator.cc service_properties.cc service_run.cc simulated_service.cc
   DEPS testing_machines server
   LIBS fmt::fmt)

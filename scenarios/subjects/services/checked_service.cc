@@ -28,10 +28,10 @@ Leader tick_of(ServiceObject& object, const Leader& like, std::uint64_t time_ms)
   return leader;
 }
 
-std::string submitted_text(const Leader& leader) {
+std::string quoted_list(const std::vector<std::string>& all) {
   std::string text;
-  for (const std::string& command : leader.commands())
-    text += (text.empty() ? "" : ", ") + in_quotes(command);
+  for (const std::string& one : all)
+    text += (text.empty() ? "" : ", ") + in_quotes(one);
   return text.empty() ? "nothing" : text;
 }
 
@@ -56,14 +56,16 @@ std::string_view hint_for(std::string_view property, const std::string& text) {
 
 }  // namespace
 
-Command command_of(const AppliedCommand& applied) {
+Command command_of(const AppliedCommand& applied, std::vector<std::string>* events) {
   return {applied.bytes,
           applied.position,
           applied.time_ms,
           applied.client == 0,
           applied.version,
           applied.resumed_ms,
-          applied.caller};
+          applied.caller,
+          nullptr,
+          events};
 }
 
 std::optional<std::string> objection_of(const ServiceDefinition::Condition& condition,
@@ -120,6 +122,20 @@ void CheckedService::blaming(std::string_view function, const std::function<void
   }
 }
 
+CheckedService::Effect CheckedService::output_of(UserObject& object,
+                                                 const AppliedCommand& applied) {
+  Effect effect;
+  effect.answer = object.apply(command_of(applied, &effect.events));
+  return effect;
+}
+
+CheckedService::Effect CheckedService::effect_of(UserObject& object,
+                                                 const AppliedCommand& applied) const {
+  Effect effect = output_of(object, applied);
+  effect.state = saved(object);
+  return effect;
+}
+
 void CheckedService::enter_version(std::uint32_t version) {
   version_ = version;
   if (earlier_ == nullptr || release_ == Release::kEarlier) return;
@@ -139,12 +155,13 @@ std::unique_ptr<UserObject> CheckedService::copy_of_model() const {
     observer_.object(kRestores, fmt::format("restore() fails: {}", error.what()), Site::here());
     return nullptr;
   }
+  copy->check_state();
   const std::string how = "an object, and a new one that was restored from it,";
   return differ(kRestores, how, {"", state}, {"", saved(*copy)}) ? nullptr : std::move(copy);
 }
 
 // Reports a violation of `property` and returns true if two objects of the user's class gave
-// different answers or saved different states.  `how` describes the two objects in the message.
+// different answers or events, or saved different states.  `how` describes the two objects.
 bool CheckedService::differ(std::string_view property,
                             const std::string& how,
                             const Effect& one,
@@ -152,6 +169,9 @@ bool CheckedService::differ(std::string_view property,
   std::string text;
   if (one.answer != other.answer) {
     text = fmt::format("{} answer {} and {}", how, in_quotes(one.answer), in_quotes(other.answer));
+  } else if (one.events != other.events) {
+    text =
+        fmt::format("{} emit {} and {}", how, quoted_list(one.events), quoted_list(other.events));
   } else if (one.state != other.state) {
     text = fmt::format("{} save {} and {}",
                        how,
@@ -229,21 +249,24 @@ void CheckedService::check_order(const AppliedCommand& applied) const {
 }
 
 // Applies the command to the model of the release that this machine does not run.  Reports a
-// violation unless it gives `answer`, the answer of the release that the machine runs.
-void CheckedService::apply_to_other_release(const AppliedCommand& applied,
-                                            const std::string& answer) {
+// violation unless it gives the answer and the events of the release that the machine runs.
+void CheckedService::apply_to_other_release(const AppliedCommand& applied, const Effect& served) {
   if (earlier_ == nullptr) return;
   const bool serves_earlier = release_ == Release::kEarlier;
-  const std::string other = (serves_earlier ? later_ : earlier_)->apply(command_of(applied));
-  if (other == answer) return;
+  const Effect other = output_of(serves_earlier ? *later_ : *earlier_, applied);
+  if (other.answer == served.answer && other.events == served.events) return;
+  const auto text_of = [&](const Effect& one) {
+    const bool shows_events = other.events != served.events;
+    return in_quotes(one.answer) + (shows_events ? " and emits " + quoted_list(one.events) : "");
+  };
   observer_.object(
       kUpgrades,
       fmt::format("in version {}, the earlier class answers {} with {}, and the later "
                   "one with {}; keep the old behaviour unless command.version is higher",
                   version_,
                   in_quotes(applied.bytes),
-                  in_quotes(serves_earlier ? answer : other),
-                  in_quotes(serves_earlier ? other : answer)),
+                  text_of(serves_earlier ? served : other),
+                  text_of(serves_earlier ? other : served)),
       Site::here());
 }
 
@@ -323,6 +346,8 @@ std::string CheckedService::apply(const Command& command) {
   enter_version(command.version);
   check_order(applied);
   blaming(ServiceCall::kApply, [&] { apply_to_all(std::move(applied)); });
+  for (const std::string& event : commands_.back().events)
+    command.emit(event);
   if (observer_.applied) observer_.applied(commands_);
   return Tagged{commands_.size(), 0, commands_.back().answer}.encode();
 }
@@ -336,34 +361,32 @@ void CheckedService::apply_to_all(AppliedCommand applied) {
   observer_.serves(applied.client, call);
   const std::unique_ptr<UserObject> copy = copy_of_model();
   const SavedValues before = is_new ? saved(*later_) : SavedValues();
-  const auto effect_on = [&](UserObject& object) {
-    std::string answer = object.apply(command_of(applied));
-    return Effect{std::move(answer), saved(object)};
-  };
-  const Effect expected = effect_on(model());
+  const Effect expected = effect_of(model(), applied);
   if (is_new) disturb(applied);
   observer_.serves(applied.client, call);
-  const Effect served = effect_on(served_);
-  const std::string unsaved = unsaved_.apply(command_of(applied));
+  const Effect served = effect_of(served_, applied);
+  served_.check_state();
+  const Effect unsaved = output_of(unsaved_, applied);
   const std::string two = after + ", two objects that got the same commands";
   const bool is_wrong =
       (!was_restored_ && differ(kDeterministic, two, expected, served)) ||
       differ(kReadsOnly,
              two + ", of which only the first was saved in between,",
-             {expected.answer},
-             {unsaved}) ||
+             {expected.answer, {}, expected.events},
+             unsaved) ||
       copy == nullptr ||
       differ(kRestores,
              after + ", an object, and one that was restored from it just before,",
              expected,
-             effect_on(*copy)) ||
+             effect_of(*copy, applied)) ||
       differ(kRestores,
              after + ", an object, and one that was restored from a snapshot,",
              expected,
              served);
-  apply_to_other_release(applied, expected.answer);
+  apply_to_other_release(applied, expected);
   if (is_new && earlier_ != nullptr) compare_snapshots(after);
   applied.answer = served.answer;
+  applied.events = served.events;
   commands_.push_back(std::move(applied));
   // The invariants are checked on a copy restored just now, so that a mistake in restore() shows at
   // the command that exposes it, not at the next one.
@@ -412,8 +435,8 @@ void CheckedService::compare_ticks(const Leader& served) const {
     if (its.commands() == expected.commands()) return true;
     observer_.object(property,
                      fmt::format("tick() submits {} for an object, but {} for {}",
-                                 submitted_text(expected),
-                                 submitted_text(its),
+                                 quoted_list(expected.commands()),
+                                 quoted_list(its.commands()),
                                  other),
                      Site::here());
     return false;
@@ -444,6 +467,11 @@ void CheckedService::tick(Leader& leader) {
   });
 }
 
+void CheckedService::dump(Dump& out) const {
+  for (const AppliedCommand& applied : commands_)
+    out.emit(std::to_string(applied.position));
+}
+
 void CheckedService::save(Sink& out) const {
   out.write(commands_, served_);
 }
@@ -455,12 +483,12 @@ void CheckedService::replay_commands() {
     enter_version(applied.version);
     later_->apply(command_of(applied));
     if (earlier_ != nullptr) earlier_->apply(command_of(applied));
-    const std::string answer = unsaved_.apply(command_of(applied));
-    if (answer == applied.answer || service_.earlier) continue;
+    const Effect again = output_of(unsaved_, applied);
+    if (service_.earlier) continue;
     differ(kDeterministic,
            "to " + in_quotes(applied.bytes) + ", an object, and one that gets its commands later,",
-           {applied.answer},
-           {answer});
+           {applied.answer, {}, applied.events},
+           again);
   }
 }
 
@@ -468,6 +496,7 @@ void CheckedService::restore(Source& in) {
   observer_.serves(0, "restore()");
   blaming(ServiceCall::kRestore, [&] {
     in.read(commands_, served_);
+    served_.check_state();
     was_restored_ = true;
     replay_commands();
     enter_version(in.version());
@@ -483,6 +512,7 @@ ServiceType type_of(const ServiceDefinition& service, CheckedService::Release re
   ServiceType type = is_earlier ? *service.earlier : service.type;
   if (!type.has_info) type.info.name = service.type.info.name;
   type.has_report = false;
+  type.has_dump = true;
   return type;
 }
 

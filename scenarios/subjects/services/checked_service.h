@@ -39,7 +39,8 @@ inline constexpr std::string_view kSurvives = "survives_bad_commands";
 inline constexpr std::string_view kPassesBadAlloc = "lets_bad_alloc_through";
 inline constexpr std::string_view kReports = "reports_metrics";
 
-Command command_of(const AppliedCommand& applied);
+// `events` is Command::events.
+Command command_of(const AppliedCommand& applied, std::vector<std::string>* events = nullptr);
 
 // Returns nullopt if the condition holds.  Otherwise it returns the objection, which is `if_false`
 // unless the condition throws.
@@ -99,17 +100,20 @@ class CheckedService final : public ServiceObject {
   void save(Sink& out) const override;
   void restore(Source& in) override;
   void tick(Leader& leader) override;
+  // Emits the position of each command, from which a client can tell the state that it has got.
+  void dump(Dump& out) const override;
 
   const AppliedCommands& commands() const { return commands_; }
 
  private:
-  // The answer of a call, and the state after it.
+  // The answer of a call, the state after it, and its events.
   struct Effect {
     std::string answer;
     SavedValues state = {};
+    std::vector<std::string> events = {};
   };
 
-  // The description and the result of a call that must not change the state: query() or tick().
+  // The description and the result of a call that must not change the state, such as query().
   struct Reading {
     std::string call;
     std::string result;
@@ -124,12 +128,15 @@ class CheckedService final : public ServiceObject {
 
   // These functions are defined in checked_service.cc.
   void blaming(std::string_view function, const std::function<void()>& body) const;
+  // Both apply the command, and the second also saves the state.
+  static Effect output_of(UserObject& object, const AppliedCommand& applied);
+  Effect effect_of(UserObject& object, const AppliedCommand& applied) const;
   void enter_version(std::uint32_t version);
   std::unique_ptr<UserObject> copy_of_model() const;
   void check_order(const AppliedCommand& applied) const;
   void apply_to_all(AppliedCommand applied);
   std::string answer_query(const std::string& question) const;
-  void apply_to_other_release(const AppliedCommand& applied, const std::string& answer);
+  void apply_to_other_release(const AppliedCommand& applied, const Effect& served);
   void compare_snapshots(const std::string& after) const;
   std::unique_ptr<UserObject> restored_by(Release reader, Release writer) const;
   bool differ(std::string_view property,
@@ -195,7 +202,8 @@ class CheckedService final : public ServiceObject {
 
 // Returns the user's class of this release.  An earlier class without `info` gets the service name
 // of the later one, because a test has to rename that class to contain both.  The result claims to
-// have no report(), because CheckedService calls that function instead of the library.
+// have no report(), because CheckedService calls that function instead of the library.  It
+// always has dump(), which is that of CheckedService.
 ServiceType type_of(const ServiceDefinition& service, CheckedService::Release release);
 
 ServiceType checked_type(const ServiceDefinition& service,

@@ -144,7 +144,7 @@ void CheckedService::try_lack_of_memory(const SavedValues& state,
                                          "save() after " + in_quotes(applied.bytes)};
   const auto step = [&](std::size_t number, UserObject& object, Effect& effect) {
     if (number == kRestore) state.restore_into(object);
-    if (number == kApply) effect.answer = object.apply(command_of(applied));
+    if (number == kApply) effect = output_of(object, applied);
     if (number == kSave) effect.state = saved(object);
   };
   UserObject first(service_.type);
@@ -231,8 +231,8 @@ bool CheckedService::try_command(const SavedValues& state,
   std::string failure;
   bool is_applied = false;
   try {
-    const Effect effect{clean.apply(command_of(command)), saved(clean)};
-    const Effect other{dirty.apply(command_of(command)), saved(dirty)};
+    const Effect effect = effect_of(clean, command);
+    const Effect other = effect_of(dirty, command);
     is_applied = true;
     if (differ(kDeterministic, after + ", two objects with the same state", effect, other))
       return false;
@@ -265,6 +265,7 @@ bool CheckedService::try_sequel(UserObject& object,
     return false;
   ServiceMetrics metrics;
   object.report(metrics);
+  object.check_state();
   std::vector<std::string> questions = questions_for(last);
   questions.resize(std::min<std::size_t>(questions.size(), 2));
   if (readings_differ(kRestores,
@@ -284,16 +285,14 @@ bool CheckedService::try_sequel(UserObject& object,
       fmt::format("apply() of {} {} ms {}", in_quotes(next.bytes), later_ms, after);
   observer_.serves(last.client, call);
   Effect effect;
-  if (const auto thrown = thrown_by([&] { effect.answer = object.apply(command_of(next)); })) {
+  if (const auto thrown = thrown_by([&] { effect = output_of(object, next); })) {
     observer_.object(
         property, call + " throws " + in_quotes(*thrown, kRequestBytesShown), Site::here());
     return false;
   }
   effect.state = saved(object);
-  return !differ(kRestores,
-                 fmt::format("in {}, {}", call, kRestoredPair),
-                 effect,
-                 {restored.apply(command_of(next)), saved(restored)});
+  return !differ(
+      kRestores, fmt::format("in {}, {}", call, kRestoredPair), effect, effect_of(restored, next));
 }
 
 // Returns the clients' latest question, an earlier one, and damaged copies.
@@ -309,8 +308,8 @@ std::vector<std::string> CheckedService::questions_for(const AppliedCommand& las
   return questions;
 }
 
-// Returns the results of query() for each question, and of tick() at several times.  An exception
-// of query() counts as a result, because in production it only fails that query.
+// Returns the results of query() for each question, of dump(), and of tick() at several times.  An
+// exception of query() counts as a result, because in production it only fails that query.
 std::vector<CheckedService::Reading> CheckedService::readings_of(
     UserObject& object,
     const std::vector<std::string>& questions,
@@ -323,6 +322,16 @@ std::vector<CheckedService::Reading> CheckedService::readings_of(
     observer_.serves(last.client, reading.call + " " + when);
     if (thrown_by([&] { reading.result = object.query(question); }))
       reading.result = "(an exception)";
+  }
+  if (service_.type.has_dump) {
+    observer_.serves(last.client, "dump() " + when);
+    Dump dump;
+    object.dump(dump);
+    // A consumer reads one dump only, so the order may differ, as that of an unordered container.
+    std::ranges::sort(dump.events);
+    Reading& reading = readings.emplace_back(Reading{"dump()", ""});
+    for (const std::string& event : dump.events)
+      reading.result += (reading.result.empty() ? "" : ", ") + event;
   }
   // tick() is tried at random times too, because a wrong deadline changes the result only at times
   // between the wrong deadline and the right one.

@@ -25,6 +25,7 @@ inline constexpr std::string_view kTickCall = "tick";
 // The kind of the clients that the test starts by itself.
 inline constexpr const char* kOwnClient = "the test's own";
 inline constexpr std::string_view kWatches = "watches_see_changes";
+inline constexpr std::string_view kFeedIsExact = "feed_is_exact";
 
 // Thrown to end a client's function.
 struct ClientEnd {};
@@ -48,6 +49,9 @@ struct ClientRecords {
 
   // The longest sequence of commands that a machine has applied.
   AppliedCommands commands = {};
+  // The position at which a consumer of the former cluster would go on, if the restore has lost a
+  // command that it has seen.
+  std::optional<Position> lost_consumer = {};
   // The highest number of commands that an answer has included.
   std::uint64_t acknowledged = 0;
   // The clients and sequence numbers of the commands that were reported as not applied.
@@ -96,6 +100,9 @@ class ClientSession final : public Session {
   void probe_watch();
   void submit_poison();
 
+  // Follows the feed until it has all events from before the end of the faults (feed_consumer.cc).
+  void consume();
+
   scenarios::ClientCalls& calls() { return calls_; }
 
   // The number of the last request.
@@ -116,6 +123,12 @@ class ClientSession final : public Session {
              protocol_client::Consistency consistency,
              std::optional<NodeId> only_at);
   Tagged await_change(const Tagged& question);
+  // These are defined in feed_consumer.cc.  The first returns where the consumer goes on.
+  Position start_with_dump();
+  void check_events(Position from, const protocol_client::EventPage& page);
+  void check_loss(Position from, const protocol_client::Failed& failed, std::uint64_t bytes_kept);
+  void check_lost_consumer();
+  void demand_of_feed(bool condition, const std::string& text);
 
   ClientRecords& records_;
   scenarios::ClientCalls& calls_;

@@ -21,7 +21,8 @@ namespace {
 using scenarios::RunPlan;
 
 // This service hashes each command into all later answers, so that a lost or repeated command
-// shows.  Its tick() submits a command of its own after every few commands of clients.
+// shows.  Its tick() submits a command of its own after every few commands of clients.  A command
+// emits up to three events.
 struct FirstChain {
   std::uint64_t digest = 0;
   std::uint64_t since_tick = 0;
@@ -29,6 +30,8 @@ struct FirstChain {
   std::string apply(const Command& command) {
     digest = mix(digest, hash_bytes(command.bytes) + command.time_ms);
     since_tick = command.is_from_tick ? 0 : since_tick + 1;
+    for (std::uint64_t left = digest % 4; left > 0; --left)
+      command.emit(std::to_string(digest >> (16 * left)));
     return query("");
   }
 
@@ -37,6 +40,8 @@ struct FirstChain {
   void tick(Leader& leader) const {
     if (since_tick > 2) leader.submit("tick");
   }
+
+  void dump(Dump& out) const { out.emit(query("")); }
 
   void save(Sink& out) const { out.write(digest, since_tick); }
 
@@ -52,6 +57,7 @@ struct Chain : FirstChain {
   std::string apply(const Command& command) {
     if (command.version < 2) return FirstChain::apply(command);
     digest = mix(digest, hash_bytes(command.caller) + command.resumed_ms);
+    command.emit("count " + std::to_string(count));
     return FirstChain::apply(command) + " as " + std::to_string(++count);
   }
 

@@ -88,7 +88,13 @@ class Programs::Program final : public ServiceObject {
       marks_ |= kIsFlawed;
       if (all_.flaw_ == Flaw::kAnswers) machine_.wrong_at = Position{command.position};
     }
-    return marked(checked_.apply(command), machine_.wrong_at ? marks_ : marks_ & ~kIsFlawed);
+    const std::string answer = checked_.apply(command);
+    // Half of the flaws show only in the events, as far as the commands have any.
+    const std::optional<Position> wrong_at = machine_.wrong_at;
+    const bool is_in_events = wrong_at && wrong_at->value % 2 == 0 && !command.events->empty();
+    for (std::string& event : *command.events)
+      event += is_in_events ? '!' : '.';
+    return marked(answer, wrong_at && !is_in_events ? marks_ : marks_ & ~kIsFlawed);
   }
 
   std::string query(std::string_view question) const override {
@@ -121,6 +127,8 @@ class Programs::Program final : public ServiceObject {
     judge_call("tick()");
     checked_.tick(leader);
   }
+
+  void dump(Dump& out) const override { checked_.dump(out); }
 
  private:
   static std::string marked(const std::string& encoded, std::uint64_t marks) {

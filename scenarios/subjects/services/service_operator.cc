@@ -70,6 +70,9 @@ void ServiceOperator::perform(const Operation& operation) {
     if (!programs.install_stranger(id)) return;
     run_.records.count("wrong program", Outcome::kOk);
     restart(id, "with the program of another service");
+  } else if (call == kConsumeCall) {
+    if (run_.service.type.has_dump)
+      run_.start(operation, [](ClientSession& session) { session.consume(); });
   } else if (call == kWatchCall) {
     start([](ClientSession& session) { session.probe_watch(); });
   } else {

@@ -35,6 +35,8 @@ inline constexpr std::string_view kStrangerCall = "holdfast_stranger";
 inline constexpr std::string_view kPlainCall = "holdfast_plain";
 // A client watches the number of commands for a while.
 inline constexpr std::string_view kWatchCall = "holdfast_watch";
+// A consumer follows the feed, if the class has dump().
+inline constexpr std::string_view kConsumeCall = "holdfast_consume";
 // These three are experiments: checks that need a healthy cluster, and so are postponed until the
 // faults have ended.
 inline constexpr std::string_view kLastWatchCall = "holdfast_last_watch";
@@ -50,6 +52,7 @@ inline constexpr std::array kOperatorCalls{kUpgradeCall,
                                            kStrangerCall,
                                            kPlainCall,
                                            kWatchCall,
+                                           kConsumeCall,
                                            kLastWatchCall,
                                            kSlowQueryCall,
                                            kTightDiskCall};

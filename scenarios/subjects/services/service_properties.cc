@@ -28,6 +28,10 @@ constexpr std::array<std::string_view, 3> kLibraryProperties[] = {
     {kWatches,
      "a watch sees a lasting change, and never an older state",
      "a client waits forever, or acts on an old answer"},
+    {kFeedIsExact,
+     "a consumer gets the state at one position, and then each event once and in order; it gets "
+     "an error only if it is too far behind, or a restore has lost what it has seen",
+     "a read model differs from its service"},
     {kOneMember, "a slow query runs on one machine only", "one question stops the cluster"},
     {kKeepsReserve,
      "a snapshot is not written into the reserve of a disk",

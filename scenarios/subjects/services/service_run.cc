@@ -94,6 +94,8 @@ struct FormerCluster {
   AppliedCommands commands;
   std::uint64_t last_position = 0;
   std::uint64_t clients = 0;
+  // For ClientRecords::lost_consumer.
+  std::optional<Position> lost_consumer = {};
 };
 
 class ServiceRun final : public HostedRun {
@@ -263,6 +265,7 @@ void ServiceRun::begin(scenarios::Cluster& cluster) {
     records_->commands = former_->commands;
     records_->acknowledged = former_->commands.size();
     records_->clients = former_->clients;
+    records_->lost_consumer = former_->lost_consumer;
     records_->count("restored cluster", Outcome::kOk);
     story_.add({}, "the log is restored from a backup with " + last_of(records_->commands));
     // The check of the log's times is turned off.  This run's clocks start over, so the times in
@@ -576,6 +579,7 @@ void ServiceRun::judge_end() {
   const bool is_sound = cluster_->judge_set().verdict().clean();
   const auto unmet = is_sound ? end_conditions_.first_unmet(records_->commands) : std::nullopt;
   is_over_ = lack.empty() && !unmet;
+  if (is_over_) service_at(coordinator())->check_state(Activity::kIdle);
   for (int i = 0; is_over_ && is_sound && i < cluster_->members(); ++i) {
     const NodeId id = sim::node_at(static_cast<unsigned>(i));
     if (cluster_->node(id) == nullptr || !cluster_->node(id)->is_ready()) continue;
@@ -639,7 +643,11 @@ std::optional<FormerCluster> ServiceRun::remains() const {
   const protocol_client::BackupRange& range = former.backup.range;
   std::erase_if(former.commands,
                 [&](const AppliedCommand& command) { return command.position > range.end.value; });
-  if (former.backup.entries.size() % 4 == 0) raise_positions(former.backup);
+  if (former.backup.entries.size() % 4 == 0) {
+    raise_positions(former.backup);
+  } else if (former.last_position > range.end.value) {
+    former.lost_consumer = Position{former.last_position + 1};
+  }
   return former;
 }
 

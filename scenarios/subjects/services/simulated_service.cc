@@ -62,6 +62,7 @@ constexpr std::pair<std::string_view, std::int64_t> kSingleCalls[] = {{kSnapshot
                                                                       {kStrangerCall, 10},
                                                                       {kPlainCall, 15},
                                                                       {kWatchCall, 30},
+                                                                      {kConsumeCall, 100},
                                                                       {kLastWatchCall, 10},
                                                                       {kSlowQueryCall, 4},
                                                                       {kTightDiskCall, 4}};

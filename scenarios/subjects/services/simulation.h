@@ -75,15 +75,19 @@ struct AppliedCommand {
   std::uint32_t version = 1;
   std::uint64_t resumed_ms = 0;
   std::string caller = {};
+  // What the command has passed to Command::emit().
+  std::vector<std::string> events = {};
 
   bool operator==(const AppliedCommand&) const = default;
 
   void save(Sink& out) const {
     out.write(bytes, position, time_ms, client, sequence, answer, version, resumed_ms, caller);
+    out.write(events);
   }
 
   void restore(Source& in) {
     in.read(bytes, position, time_ms, client, sequence, answer, version, resumed_ms, caller);
+    in.read(events);
   }
 };
 
@@ -181,6 +185,38 @@ requires(!std::derived_from<Service, StateMachine>) class Simulation<Service> {
       return holds(all);
     };
     return always(std::move(name), of_commands, site);
+  }
+
+  // Describes a consumer of the service's feed (docs/program/feed.md), which begins with Model()
+  // and passes each event to `take`.  After every command, a consumer that has followed all events
+  // must have the same model as one that has only read the class's dump().  Runs in which an
+  // earlier version has applied commands are left out, because that version may emit no events.
+  template <std::regular Model>
+  Simulation& consumer(std::string name,
+                       std::function<void(Model&, const std::string& event)> take,
+                       Site site = Site::here()) {
+    static_assert(ServiceObjectOf<Service>::kHasDump,
+                  "the class needs `void dump(holdfast::Dump&) const`");
+    const auto agrees = [take, type = service_.type](const ServiceObject& object,
+                                                     const AppliedCommands& commands) {
+      const auto after_dump = [&take](const ServiceObject& of) {
+        Dump dump;
+        of.dump(dump);
+        Model model{};
+        for (const std::string& event : dump.events)
+          take(model, event);
+        return model;
+      };
+      Model early = after_dump(*type.make());
+      for (const AppliedCommand& command : commands) {
+        if (command.version < type.info.newest) return true;
+        for (const std::string& event : command.events)
+          take(early, event);
+      }
+      return early == after_dump(object);
+    };
+    service_.conditions.push_back({std::move(name), agrees, site});
+    return changed();
   }
 
   // Tests the upgrade from the class of the earlier release, whose objects are constructed as

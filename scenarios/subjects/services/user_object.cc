@@ -104,4 +104,12 @@ void UserObject::report(ServiceMetrics& metrics) const {
   call(ServiceCall::kReport, [&] { inner_->report(metrics); });
 }
 
+void UserObject::dump(Dump& out) const {
+  call(ServiceCall::kDump, [&] { inner_->dump(out); });
+}
+
+void UserObject::check_state() const {
+  call(ServiceCall::kCheckState, [&] { inner_->check_state(); });
+}
+
 }  // namespace holdfast::testing

@@ -54,6 +54,8 @@ class UserObject final : public ServiceObject {
   void restore(Source& in) override;
   void tick(Leader& leader) override;
   void report(ServiceMetrics& metrics) const override;
+  void dump(Dump& out) const override;
+  void check_state() const override;
 
   // The object that `type` has made.
   const ServiceObject& inner() const { return *inner_; }

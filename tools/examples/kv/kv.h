@@ -15,6 +15,11 @@
 // that it has removed, and the store keeps who has written each value:
 //
 //   query: writer KEY        -> the name in the certificate of that client
+//
+// Version 2 also has a feed of changes (`holdfast changes`), with these events:
+//
+//   put KEY VERSION VALUE
+//   delete KEY
 
 #include <cstdint>
 #include <functional>
@@ -44,7 +49,7 @@ class Store {
     const std::uint64_t changed = find(key).changed;
     if (verb == "cas" && expected != changed) return "conflict " + std::to_string(changed);
     if (verb == "delete") {
-      items_.erase(key);
+      if (items_.erase(key) != 0 && command.version >= 2) command.emit("delete " + key);
       return "ok " + std::to_string(command.version >= 2 ? changed : 0);
     }
     words.ignore();
@@ -52,6 +57,8 @@ class Store {
     items_[key] = {command.position,
                    std::string(std::istreambuf_iterator<char>(words), {}),
                    std::string(command.version >= 2 ? command.caller : "")};
+    // The first release emits no events, and machines compare their events.
+    if (command.version >= 2) command.emit(put_event(key, items_[key]));
     return "ok " + std::to_string(command.position);
   }
 
@@ -60,6 +67,12 @@ class Store {
     if (question.starts_with("writer ")) return find(question.substr(7)).writer;
     const Item item = find(question);
     return std::to_string(item.changed) + " " + item.value;
+  }
+
+  // A consumer that starts late gets these events first.
+  void dump(holdfast::Dump& out) const {
+    for (const auto& [key, item] : items_)
+      out.emit(put_event(key, item));
   }
 
   void report(holdfast::ServiceMetrics& metrics) const {
@@ -86,6 +99,10 @@ class Store {
       if (in.version() >= 2) in.read(writer);
     }
   };
+
+  static std::string put_event(const std::string& key, const Item& item) {
+    return "put " + key + " " + std::to_string(item.changed) + " " + item.value;
+  }
 
   Item find(std::string_view key) const {
     const auto found = items_.find(key);

@@ -3,6 +3,7 @@
 #include "kv.h"
 
 #include <algorithm>
+#include <map>
 
 #include <holdfast/testing/simulation.h>
 
@@ -44,6 +45,17 @@ bool loses_no_update(const AppliedCommands& commands) {
   });
 }
 
+// A consumer of the feed keeps the last event of each key.
+using Copy = std::map<std::string, std::string>;
+
+void take_event(Copy& copy, const std::string& event) {
+  if (event.starts_with("put ")) {
+    copy[event.substr(4, event.find(' ', 4) - 4)] = event;
+  } else {
+    copy.erase(event.substr(7));
+  }
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
@@ -53,6 +65,7 @@ int main(int argc, char** argv) {
     s.expect(s.submit("cas key one").starts_with("error"), "a bad command is refused");
   });
   kv.client("watch_marks", watch_marks).check("no_lost_update", loses_no_update);
+  kv.consumer<Copy>("feed_matches_dump", take_event);
   kv.upgrades_from<first_release::Store>();
   return main_of(argc, argv, {kv});
 }

@@ -9,6 +9,12 @@
 //   claim MILLISECONDS  -> JOB TOKEN TEXT, or none
 //   finish JOB TOKEN    -> ok, or lost if that lease has ended
 //   query               -> the numbers of waiting and of leased jobs
+//
+// The feed of changes (`holdfast changes`) has an event whenever a job enters a state:
+//
+//   waiting JOB TEXT
+//   leased JOB TOKEN TEXT
+//   done JOB
 
 #include <algorithm>
 #include <cstdint>
@@ -22,9 +28,10 @@
 class Queue {
  public:
   std::string apply(const holdfast::Command& command) {
-    if (command.is_from_tick) return expire(command.time_ms, command.resumed_ms);
+    if (command.is_from_tick) return expire(command);
     if (command.bytes.starts_with("add ")) {
       waiting_[command.position] = command.bytes.substr(4);
+      command.emit(waiting_event(command.position, waiting_[command.position]));
       return std::to_string(command.position);
     }
     std::istringstream words{std::string(command.bytes)};
@@ -33,9 +40,8 @@ class Queue {
     std::uint64_t number = 0;
     std::uint64_t token = 0;
     words >> verb >> number;
-    if (verb == "claim" && words && number <= kLeaseMaxMs)
-      return claim(command.position, command.time_ms, number);
-    if (verb == "finish" && words >> token) return finish(number, token);
+    if (verb == "claim" && words && number <= kLeaseMaxMs) return claim(command, number);
+    if (verb == "finish" && words >> token) return finish(command, number, token);
     return "error: use add TEXT, claim MILLISECONDS (up to a day) or finish JOB TOKEN";
   }
 
@@ -50,6 +56,14 @@ class Queue {
       return each.second.has_ended(leader.time_ms(), leader.resumed_ms());
     };
     if (std::ranges::any_of(leases_, has_ended)) leader.submit("expire");
+  }
+
+  // A consumer that starts late gets these events first.
+  void dump(holdfast::Dump& out) const {
+    for (const auto& [job, text] : waiting_)
+      out.emit(waiting_event(job, text));
+    for (const auto& [job, lease] : leases_)
+      out.emit("leased " + lease_text(job, lease));
   }
 
   void save(holdfast::Sink& out) const { out.write(waiting_, leases_); }
@@ -74,23 +88,37 @@ class Queue {
     void restore(holdfast::Source& in) { in.read(text, token, start_ms, length_ms); }
   };
 
-  std::string claim(std::uint64_t token, std::uint64_t now_ms, std::uint64_t length_ms) {
-    if (waiting_.empty()) return "none";
-    const auto job = waiting_.extract(waiting_.begin());
-    leases_[job.key()] = {job.mapped(), token, now_ms, length_ms};
-    return std::to_string(job.key()) + " " + std::to_string(token) + " " + job.mapped();
+  static std::string waiting_event(std::uint64_t job, const std::string& text) {
+    return "waiting " + std::to_string(job) + " " + text;
   }
 
-  std::string finish(std::uint64_t job, std::uint64_t token) {
+  static std::string lease_text(std::uint64_t job, const Lease& lease) {
+    return std::to_string(job) + " " + std::to_string(lease.token) + " " + lease.text;
+  }
+
+  std::string claim(const holdfast::Command& command, std::uint64_t length_ms) {
+    if (waiting_.empty()) return "none";
+    const auto job = waiting_.extract(waiting_.begin());
+    leases_[job.key()] = {job.mapped(), command.position, command.time_ms, length_ms};
+    std::string text = lease_text(job.key(), leases_[job.key()]);
+    command.emit("leased " + text);
+    return text;
+  }
+
+  std::string finish(const holdfast::Command& command, std::uint64_t job, std::uint64_t token) {
     const auto lease = leases_.find(job);
     if (lease == leases_.end() || lease->second.token != token) return "lost";
     leases_.erase(lease);
+    command.emit("done " + std::to_string(job));
     return "ok";
   }
 
-  std::string expire(std::uint64_t now_ms, std::uint64_t resumed_ms) {
-    for (const auto& [job, lease] : leases_)
-      if (lease.has_ended(now_ms, resumed_ms)) waiting_[job] = lease.text;
+  std::string expire(const holdfast::Command& command) {
+    for (const auto& [job, lease] : leases_) {
+      if (!lease.has_ended(command.time_ms, command.resumed_ms)) continue;
+      waiting_[job] = lease.text;
+      command.emit(waiting_event(job, lease.text));
+    }
     std::erase_if(leases_, [&](const auto& each) { return waiting_.contains(each.first); });
     return "ok";
   }

@@ -36,12 +36,21 @@ bool fences(const AppliedCommands& commands) {
   return true;
 }
 
+// A consumer of the feed keeps the last event of each job that is not done.
+using Jobs = std::map<std::uint64_t, std::string>;
+
+void take_event(Jobs& jobs, const std::string& event) {
+  const std::uint64_t job = std::stoull(event.substr(event.find(' ')));
+  jobs[job] = event;
+  if (event.starts_with("done")) jobs.erase(job);
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
   Simulation<Queue> queue("queue");
   queue.client("work", work).client("watch", [](Session& s) { s.stale_query(""); });
-  queue.check("fenced", fences);
+  queue.check("fenced", fences).consumer<Jobs>("feed_matches_dump", take_event);
   // If a worker crashes, its lease must expire, so that another worker can take the job.
   queue.eventually("leases_end",
                    [](const Queue& state) { return state.query("").ends_with(" 0 leased"); });

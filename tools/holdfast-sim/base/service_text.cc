@@ -156,6 +156,18 @@ void put_body(const protocol_client::ServiceRequest& body, ServiceMessage& out) 
   if (body.purpose == Purpose::kAccept) out.details = ", with its own state";
 }
 
+void put_body(const protocol_client::ChangesRequest& body, ServiceMessage& out) {
+  out.text = fmt::format("changes from position {}", body.from.value);
+}
+
+void put_body(const protocol_client::DumpRequest& body, ServiceMessage& out) {
+  out.text = fmt::format("dump from event {}", body.offset);
+}
+
+void put_body(const protocol_client::EventPage& body, ServiceMessage& out) {
+  out.text = fmt::format("{} events, go on at position {}", body.events.size(), body.next.value);
+}
+
 void put_body(const protocol_client::Answered& body, ServiceMessage& out) {
   out.text = fmt::format("answered at position {}", body.position.value);
   out.details = fmt::format(", {} bytes", body.answer.size());

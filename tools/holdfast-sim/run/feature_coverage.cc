@@ -177,6 +177,10 @@ struct RequestVariants {
 
   Names operator()(const protocol_client::WatchRequest&) const { return {}; }
 
+  Names operator()(const protocol_client::ChangesRequest&) const { return {}; }
+
+  Names operator()(const protocol_client::DumpRequest&) const { return {}; }
+
   Names operator()(const protocol_client::ServiceRequest&) const { return {}; }
 
   Names operator()(const protocol_client::StatusRequest&) const { return {"request status"}; }
