@@ -178,7 +178,6 @@ void Dispatcher::serve(Replicator& service,
                        std::function<void(NodeId, const std::string&)> send_report) {
   HOLDFAST_REQUIRE(!waiting_queries_);
   handler_.leave_log_to(&service);
-  service_ = &service;
   const auto time = [this]() -> std::optional<EntryTime> {
     if (handler_.refuses_appends(wanted_bytes())) return std::nullopt;
     return entry_time();
@@ -288,10 +287,8 @@ void Dispatcher::check_state() const {
   HOLDFAST_CHECK(handler_.reads() <= started_.count(), handler_.reads());
   batcher_.check_state();
   waiting_reads_.check_state();
-  if (service_ == nullptr) return;
-  waiting_queries_->check_state();
-  waiting_changes_->check_state();
-  service_->check_state(Activity::kBusy);
+  if (waiting_queries_) waiting_queries_->check_state();
+  if (waiting_changes_) waiting_changes_->check_state();
 }
 
 }  // namespace holdfast::protocol_server

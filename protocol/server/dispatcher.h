@@ -165,8 +165,7 @@ class Dispatcher {
   bool waits_for_time_ = false;
   AppendBatcher batcher_;
   WaitingReads waiting_reads_;
-  // These three are set if the member has a service.
-  const Replicator* service_ = nullptr;
+  // These two are set if the member has a service.
   std::optional<WaitingQueries> waiting_queries_;
   std::optional<WaitingChanges> waiting_changes_;
   // Deferred tasks hold a weak pointer to this, and do nothing after this object is destroyed.

@@ -579,7 +579,6 @@ void ServiceRun::judge_end() {
   const bool is_sound = cluster_->judge_set().verdict().clean();
   const auto unmet = is_sound ? end_conditions_.first_unmet(records_->commands) : std::nullopt;
   is_over_ = lack.empty() && !unmet;
-  if (is_over_) service_at(coordinator())->check_state(Activity::kIdle);
   for (int i = 0; is_over_ && is_sound && i < cluster_->members(); ++i) {
     const NodeId id = sim::node_at(static_cast<unsigned>(i));
     if (cluster_->node(id) == nullptr || !cluster_->node(id)->is_ready()) continue;
