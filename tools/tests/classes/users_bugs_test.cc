@@ -5,6 +5,7 @@
 #include <cstdlib>
 #include <regex>
 #include <sstream>
+#include <stdexcept>
 
 #include <gtest/gtest.h>
 
@@ -27,6 +28,9 @@ enum class Bug : std::uint8_t {
   kThrows,
   kOverdraws,
   kChecksOutsideTheLog,
+  kEventMissing,
+  kEventFromUnsavedField,
+  kCountNotRestored,
 };
 
 class Stock {
@@ -37,12 +41,18 @@ class Stock {
     static std::uint64_t all_orders = 0;
     if (bug_ == Bug::kReadsClock)
       updated_ = std::chrono::system_clock::now().time_since_epoch().count();
-    if (command.is_from_tick) return std::to_string(items_ += 20);
+    if (command.is_from_tick) {
+      if (bug_ != Bug::kEventMissing) command.emit("20");
+      return std::to_string(items_ += 20);
+    }
     std::int64_t wanted = 0;
     if (bug_ == Bug::kThrows) wanted = std::stoi(std::string(command.bytes));
     if (!(std::istringstream(std::string(command.bytes)) >> wanted)) return "error";
     if (wanted > items_ && bug_ != Bug::kOverdraws) return "short";
     items_ -= wanted;
+    command.emit(std::to_string(-wanted));
+    if (bug_ == Bug::kEventFromUnsavedField && ++unsaved_ == 1) command.emit("0");
+    ++orders_again_;
     has_sold_ = true;
     return "order " + std::to_string(bug_ == Bug::kStaticCounter ? ++all_orders : ++orders_);
   }
@@ -56,6 +66,13 @@ class Stock {
   void tick(Leader& leader) {
     if (items_ >= 5) return;
     bug_ == Bug::kTickChanges ? void(items_ += 20) : leader.submit("refill");
+  }
+
+  void dump(Dump& out) const { out.emit(std::to_string(items_)); }
+
+  void check_state() const {
+    if (bug_ == Bug::kCountNotRestored && orders_again_ != orders_)
+      throw std::logic_error("the counts of orders differ");
   }
 
   void save(Sink& out) const {
@@ -78,6 +95,8 @@ class Stock {
   std::int64_t items_ = 10;
   mutable std::int64_t updated_ = 0;
   std::uint64_t orders_ = 0;
+  std::uint64_t orders_again_ = 0;
+  std::uint64_t unsaved_ = 0;
   bool has_sold_ = false;
   mutable std::string cache_;
 };
@@ -97,6 +116,9 @@ Simulation<Stock> stock_with(Bug bug) {
   stock.always("never_negative", [](const Stock& state) { return state.items() >= 0; });
   stock.always("remembers", [](const Stock& state, const AppliedCommands& all) {
     return state.has_sold() || !all.back().answer.starts_with("order");
+  });
+  stock.consumer<std::int64_t>("events_add_up", [](std::int64_t& sum, const std::string& event) {
+    sum += std::stoll(event);
   });
   return stock;
 }
@@ -150,6 +172,9 @@ INSTANTIATE_TEST_SUITE_P(
                       std::pair(Bug::kStaleCache, "a `mutable` cache"),
                       std::pair(Bug::kTickChanges, "tick(), the calls of save()"),
                       std::pair(Bug::kThrows, "apply() failed: stoi"),
+                      std::pair(Bug::kEventMissing, "events_add_up"),
+                      std::pair(Bug::kEventFromUnsavedField, "just before, emit"),
+                      std::pair(Bug::kCountNotRestored, "the counts of orders differ"),
                       std::pair(Bug::kOverdraws, "never_negative"),
                       std::pair(Bug::kChecksOutsideTheLog, "it was enough")));
 
