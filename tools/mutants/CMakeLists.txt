@@ -11,5 +11,6 @@ if(NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
 endif()
 
 add_test(NAME drawn_mutants COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/draw_test.py)
-add_test(NAME mutant_costs COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/cost_test.py)
+add_test(NAME mutant_hunt COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/hunt_test.py)
+add_test(NAME switched_build COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/switched_build_test.py)
 add_test(NAME line_coverage COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/line_coverage_test.py)

@@ -5,6 +5,7 @@ A declaration that a mutant adds outside functions is always there.
 """
 
 import difflib
+import functools
 import os
 import re
 from collections import defaultdict
@@ -12,9 +13,14 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 
 from cpp_tokens import Tokens
-from mutations import SWITCH_HEADER
 
-_DECLARATIONS = re.compile(r"(?:\s*(?:#include <\w+>|[^;{}]+;))+\s*")
+# The new text of a block of a source, or for an empty range the declarations that are added there.
+Change = tuple[range, str]
+
+_DECLARATIONS = re.compile(r"(?s)\s*(?:#include .*|.*[;}]\s*)")
+_VARIABLE = re.compile(r"(?m)^\s*(?!static|using|return|#)[^(\n]*\w_(?: = .*|\{.*\})?;")
+# The code of mutant K has the line numbers from (K + _LINES) * _LINES on, so an error names it.
+_LINES = 1000
 
 
 @dataclass(frozen=True)
@@ -38,6 +44,7 @@ def _edits(before: str, after: str) -> Iterator[_Edit]:
         yield _Edit(start + head, start + len(gone) - tail, come[head:len(come) - tail], not gone)
 
 
+@functools.cache
 def _blocks(path: str, text: str) -> list[range]:
     """The characters between the braces of each block that can be written twice, largest first."""
     tokens = Tokens(path, text)
@@ -49,9 +56,11 @@ def _blocks(path: str, text: str) -> list[range]:
     return sorted(found, key=lambda block: (-len(block), block.start))
 
 
-def _changed_blocks(path: str, text: str, mutated: str) -> list[tuple[range, str]] | None:
-    """The new text of one block in each changed function, and for an empty range the declarations
-    that are added there.  None if anything else has changed."""
+def changed_blocks(path: str, text: str, mutated: str) -> list[Change] | None:
+    """One block in each changed function, and the added declarations.  None if anything else has
+    changed, so that no switch can turn the change on."""
+    if not path.endswith((".cc", ".h")):
+        return None
     blocks = _blocks(path, text)
 
     def around(start: int, end: int) -> list[range]:
@@ -73,23 +82,27 @@ def _changed_blocks(path: str, text: str, mutated: str) -> list[tuple[range, str
     return changed
 
 
-def fits(path: str, text: str, mutated: str) -> bool:
-    """Whether a switch can turn this change on."""
-    return path.endswith((".cc", ".h")) and _changed_blocks(path, text, mutated) is not None
+def adds_member_variable(change: Change) -> bool:
+    return not change[0] and bool(_VARIABLE.search(change[1]))
 
 
-def with_blocks(path: str, text: str, mutated: Mapping[int, str]) -> str:
-    """`mutated` has the whole source for each mutant's number; each of them must fit."""
+def mutant_at(line: int) -> int:
+    """The number of the mutant whose code has this line number; not above 0 for other code."""
+    return line // _LINES - _LINES
+
+
+def insertions(text: str, changes: Mapping[int, list[Change]]) -> list[tuple[int, str]]:
+    """What to insert at which offset, so that each of these mutants has its switch."""
     choices: dict[range, list[str]] = defaultdict(list)
-    insertions = []
-    for number, other in sorted(mutated.items()):
-        for block, body in _changed_blocks(path, text, other) or []:
+    added: dict[tuple[int, str], str] = {}
+    for number, own in sorted(changes.items()):
+        for block, body in own:
+            line = text.count("\n", 0, block.start) + 1
+            code = f"\n#line {(number + _LINES) * _LINES}\n{body}\n#line {line}\n"
             if block:
-                choices[block].append(f" if (::drawn::is_on({number})) {{{body}}} else")
+                choices[block].append(f" if (::drawn::take({number})) {{{code}}} else")
             else:
-                insertions.append((block.start, body))
-    insertions += [(block.start, "".join(each) + " {") for block, each in choices.items()]
-    insertions += [(block.stop, "}") for block in choices]
-    for at, inserted in sorted(insertions, reverse=True):
-        text = text[:at] + inserted + text[at:]
-    return f'#include "{SWITCH_HEADER}"\n{text}'
+                added[block.start, body] = code
+    return ([(at, code) for (at, _), code in added.items()]
+            + [(block.start, "".join(each) + " {") for block, each in choices.items()]
+            + [(block.stop, "}") for block in choices])

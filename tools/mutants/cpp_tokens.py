@@ -99,6 +99,21 @@ class Tokens:
             i = self.parent[i]
         return i
 
+    def function_around(self, i: int) -> tuple[str, tuple[int, int]]:
+        """The name of the function that holds this token, and the range of its definition."""
+        while (block := self.block_around(i)) >= 0:
+            i = block
+        first = i
+        while first > 0 and not (self[first - 1] in (";", "{") or self._ends_definition(first - 1)):
+            first = min(self.partner.get(first - 1, first), first - 1)
+        head = self._code[self.all[first].start:self.all[i].start]
+        name = re.search(r"[\w:~]+(?=\()|operator\S+?(?=\()", head)
+        return name[0] if name else "", (first, self.partner[i])
+
+    def _ends_definition(self, i: int) -> bool:
+        """The braces of a constructor's `member_{value}` end none."""
+        return self[i] == "}" and self[i + 1] not in (",", "{")
+
     def controls(self, i: int) -> str:
         """The keyword, if this token is the `)` of `if (...)`, `for (...)` or `while (...)`."""
         keyword = self[self.partner[i] - 1] if self[i] == ")" and self.closes(i) else ""

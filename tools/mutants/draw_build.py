@@ -1,4 +1,4 @@
-"""The copy of the sources in which a simulator is built with all drawn mutants, or for gcov."""
+"""A copy of the sources that knows which of them the simulator uses, and how they are compiled."""
 
 import json
 import pathlib
@@ -6,18 +6,15 @@ import re
 import shlex
 import shutil
 import subprocess
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Sequence
 
 from mutations import SWITCH_HEADER, Mutation, with_switches
-from owning_tests import owning_tests
 from source_copy import Failed, SourceCopy, run
 
 SWITCHES = pathlib.Path(__file__).resolve().with_name(f"{SWITCH_HEADER}.in")
 _MUTATED = re.compile(r"(protocol|storage)/.*\.cc")
 _INCLUDED = re.compile(r'^#include "((?:protocol|storage)/\S+(?<!\.pb)\.h)"', re.M)
 _GENERATED = re.compile(r"^(generated/(protocol/\S+)\.pb\.h):", re.M)
-_PLAYER = "tools/holdfast-sim/base/play.cc"
-_PLAYS_SEED = re.compile(r"Player::play\(std::uint64_t seed\b[^{;]*\{")
 
 
 def export(root: pathlib.Path, commit: str, folder: pathlib.Path) -> list[str]:
@@ -33,30 +30,28 @@ class DrawBuild:
     """Copies and configures the sources.  A library is known by the path of its object file."""
 
     def __init__(self, copy: SourceCopy, jobs: int, preset: str = "release") -> None:
+        self._copy = copy
         self._tree: pathlib.Path = copy.tree
         self._work: pathlib.Path = copy.work
         self._build, self._jobs = self._tree / "build" / preset, jobs
-        copy.refresh()
-        # A mutant may leave a variable unused or hidden.
-        run(["cmake", "--preset", preset, "-DCMAKE_CXX_FLAGS=-w"], self._tree,
-            self._work / "configure.log")
+        copy.refresh({SWITCH_HEADER: SWITCHES.read_text(encoding="utf-8")})
+        run(["cmake", "--preset", preset], self._tree, self._work / "configure.log")
         targets = self._ninja_tool("targets", "all")
-        self._target = "bin/holdfast-run" if "bin/holdfast-run:" in targets else "bin/holdfast-sim"
+        self.target = "bin/holdfast-run" if "bin/holdfast-run:" in targets else "bin/holdfast-sim"
         self._commands: dict[str, list[str]] = {}
         self.library_of: dict[str, str] = {}  # of each source that may be mutated
-        steps = self._ninja_tool("commands", self._target)
+        steps = self._ninja_tool("commands", self.target)
         self._find_libraries(steps)
         self._find_headers()
         self.sources = {path: self._read(path) for path in sorted(self.library_of)}
-        shutil.copyfile(SWITCHES, self._tree / SWITCH_HEADER)
-        self._build_headers(targets, steps)
+        self._generated = {header for header, schema in _GENERATED.findall(targets)
+                           if f"{schema}.proto" in steps}
 
     def _read(self, path: str) -> str:
         return (self._tree / path).read_text(encoding="utf-8")
 
     def _write(self, path: str, text: str) -> None:
-        if self._read(path) != text:
-            (self._tree / path).write_text(text, encoding="utf-8")
+        self._copy.write(path, text.encode())
 
     def _ninja_tool(self, *arguments: str) -> str:
         return subprocess.check_output(["ninja", "-t", *arguments], cwd=self._build, text=True)
@@ -80,7 +75,7 @@ class DrawBuild:
                     self.library_of[path] = library
                     self._commands[library] = command[:at] + command[at + 2:]
         if not self.library_of:
-            raise Failed(f"{self._target} links no source of protocol/ or storage/")
+            raise Failed(f"{self.target} links no source of protocol/ or storage/")
 
     def _find_headers(self) -> None:
         """A header counts as part of the first library that includes it."""
@@ -91,46 +86,22 @@ class DrawBuild:
                     self.library_of[header] = self.library_of[path]
                     paths.append(header)
 
-    def _build_headers(self, targets: str, steps: str) -> None:
+    def build_headers(self) -> None:
         """The generated and the precompiled ones, which check() needs."""
-        headers = {header for header, schema in _GENERATED.findall(targets)
-                   if f"{schema}.proto" in steps}
-        headers.update(re.findall(r"\S+\.gch$", self._ninja_tool("query", *self._commands), re.M))
-        if headers:
-            self._ninja(*sorted(headers))
-
-    def _plant(self, mutations: Mapping[int, Mutation]) -> None:
-        for path, text in self.sources.items():
-            here = {number: m for number, m in mutations.items() if m.path == path}
-            self._write(path, with_switches(text, here) if here else text)
+        inputs = self._ninja_tool("query", *self._commands)
+        if headers := sorted(self._generated.union(re.findall(r"\S+\.gch$", inputs, re.M))):
+            self._ninja(*headers)
 
     def check(self, library: str, mutations: Sequence[Mutation]) -> str:
         """The compiler's errors for the library with these mutations, without generating code."""
-        self._plant(dict(enumerate(mutations, 1)))
+        for path, text in self.sources.items():
+            here = {number: m for number, m in enumerate(mutations, 1) if m.path == path}
+            self._write(path, with_switches(text, here) if here else text)
         done = subprocess.run(["env", "LC_ALL=C", *self._commands[library], "-fsyntax-only", "-w"],
                               cwd=self._build, capture_output=True, text=True, errors="replace")
         if done.returncode != 0 and "error: " not in done.stderr or "fatal error" in done.stderr:
             raise Failed(f"the compiler failed on {library}:\n{done.stderr[-3000:]}")
         return done.stderr if done.returncode != 0 else ""
-
-    def build(self, mutations: Mapping[int, Mutation]) -> pathlib.Path:
-        """The simulator with all these mutants."""
-        self._plant(mutations)
-        # If this function is not found, the log names no seeds, and each hunt runs all of them.
-        if (self._tree / _PLAYER).exists():
-            player = _PLAYS_SEED.sub(r"\g<0> ::drawn::begin_seed(seed);", self._read(_PLAYER))
-            self._write(_PLAYER, with_switches(player, {}))
-        return self._build_simulator()
-
-    def _build_simulator(self) -> pathlib.Path:
-        self._ninja(self._target)
-        return self._build / self._target
-
-    def build_tests(self) -> list[str]:
-        """The programs of the tests that own the mutated code."""
-        names = owning_tests(self._build)
-        self._ninja(*names)
-        return [str(self._build / "test" / name) for name in names]
 
     def build_with(self, options: str, paths: Iterable[str], more: str = "") -> pathlib.Path:
         """The simulator, with compiler options for the libraries of these sources.
@@ -139,7 +110,9 @@ class DrawBuild:
         """
         targets = {self.library_of[path].partition("CMakeFiles/")[2].partition(".dir/")[0]
                    for path in paths}
-        lines = [f"target_compile_options({name} PRIVATE {options})" for name in sorted(targets)]
-        lines += [f"set(program {self._target.removeprefix('bin/')})", more]
+        lines = [f"target_compile_options({name} PRIVATE -w {options})"
+                 for name in sorted(targets)]
+        lines += [f"set(program {self.target.removeprefix('bin/')})", more]
         self._write("CMakeLists.txt", self._read("CMakeLists.txt") + "\n".join(lines) + "\n")
-        return self._build_simulator()
+        self._ninja(self.target)
+        return self._build / self.target

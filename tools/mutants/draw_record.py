@@ -6,12 +6,13 @@ import json
 import pathlib
 import re
 import shutil
+from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any
 
 # What a reader may find that a survivor can do.
-HARMS = {"data": "loses data", "answer": "gives a wrong answer", "stop": "stops a cluster",
-         "none": "harmless"}
+HARMS = {"data": "loses data", "answer": "gives a wrong answer", "stop": "stops or stalls",
+         "leak": "leaks without bound", "none": "harmless"}
 
 
 @dataclass(frozen=True)
@@ -21,11 +22,13 @@ class Mutant:
     line: int
     kind: str
     patch: str
+    name: str = ""  # of a bug of a class
 
     @property
     def key(self) -> str:
         """The same for the same change of the same lines, wherever they have moved in the file."""
-        return hashlib.sha256(re.sub(r"(?m)^@@.*", "", self.patch).encode()).hexdigest()[:16]
+        lines = re.sub(r"(?m)^@@.*", "", self.patch)
+        return self.name or hashlib.sha256(lines.encode()).hexdigest()[:16]
 
 
 @dataclass(frozen=True)
@@ -37,29 +40,16 @@ class Draw:
 
 
 @dataclass(frozen=True)
-class Baseline:
-    """The run of the seeds 1 to `seeds` with all mutants off.  Seed 0 stands for an unknown one."""
-
-    seeds: int
-    worker_seconds: float  # real time, times the number of workers
-    reached: list[int]  # the mutants whose place was run
-    differs: dict[str, list[int]]  # for a mutant's number, the seeds that it would change
-    tests: dict[str, list[str]] = dataclasses.field(default_factory=dict)  # the same for tests
-
-    def seeds_of(self, number: int) -> list[int]:
-        return self.differs.get(str(number), [])
-
-
-@dataclass(frozen=True)
 class Result:
-    seeds: int  # as in Baseline
-    found: bool
-    how: str
-    seed: int | None = None  # the first that fails, if that is known
+    seeds: int = 0  # the seeds from 1 to this one were played
+    how: str = ""  # it was found; empty for a survivor
+    seed: int | None = None  # that has found it
+    is_reached: bool = False
+    passes: int = 0  # the seeds that ran its change, and passed
 
 
 class Record:
-    """Each result has its own file, so that a reader can give verdicts while the hunt goes on."""
+    """Verdicts lie beside the folder, because they hold for the same mutant in every draw."""
 
     def __init__(self, folder: pathlib.Path) -> None:
         self.folder = folder
@@ -87,32 +77,19 @@ class Record:
     def put_draw(self, draw: Draw) -> None:
         self._write("results/draw.json", dataclasses.asdict(draw))
 
-    def baseline(self) -> Baseline | None:
-        return Baseline(**saved) if (saved := self._read("results/baseline.json")) else None
-
-    def put_baseline(self, baseline: Baseline) -> None:
-        self._write("results/baseline.json", dataclasses.asdict(baseline))
-
     def results(self) -> dict[int, Result]:
-        """Those that hold for the baseline's number of seeds."""
-        draw, baseline = self.draw(), self.baseline()
-        if not draw or not baseline:
-            return {}
-        saved = {m.number: self._read(f"results/{m.number}.json") for m in draw.mutants}
-        return {number: Result(**result) for number, result in saved.items()
-                if result and result["seeds"] == baseline.seeds}
+        saved = self._read("results/results.json") or {}
+        return {int(number): Result(**result) for number, result in saved.items()}
 
-    def put_result(self, number: int, result: Result) -> None:
-        self._write(f"results/{number}.json", dataclasses.asdict(result))
+    def put_results(self, results: Mapping[int, Result]) -> None:
+        self._write("results/results.json", {number: dataclasses.asdict(result) for number, result
+                                             in (self.results() | dict(results)).items()})
 
     def verdicts(self) -> dict[str, list[str]]:
         """A key of HARMS and the reason, by the mutant's key."""
-        harmless = {key: ["none", why] for key, why in (self._read("harmless.json") or {}).items()}
-        return harmless | dict(self._read("harmful.json") or {})
+        return dict(self._read("../verdicts.json") or {})
 
     def put_verdict(self, mutant: Mutant, harm: str, reason: str) -> None:
         """An empty reason withdraws the verdict."""
-        every = {key: pair for key, pair in (self.verdicts() | {mutant.key: [harm, reason]}).items()
-                 if pair[1]}
-        self._write("harmless.json", {k: why for k, (what, why) in every.items() if what == "none"})
-        self._write("harmful.json", {k: pair for k, pair in every.items() if pair[0] != "none"})
+        every = self.verdicts() | {mutant.key: [harm, reason]}
+        self._write("../verdicts.json", {key: pair for key, pair in every.items() if pair[1]})

@@ -1,18 +1,17 @@
 #!/usr/bin/env python3
-"""Drawn mutants: what is changed, that a switch does what its patch does, the hunt, the table."""
+"""Drawn mutants: what is changed, that a switch does what its patch does, and the table."""
 
 import itertools
 import os
 import pathlib
 import shutil
 import subprocess
-import sys
 import tempfile
 import unittest
 
+from bug_classes import CACHE, COUNTER, FLAG, TIMER, bugs_of_classes
 from draw_choice import choose, in_random_order
-from draw_hunt import Hunter, Limits
-from draw_record import Baseline, Draw, Mutant, Record, Result
+from draw_record import Draw, Mutant, Record, Result
 from draw_table import table, totals
 from mutations import SWITCH_HEADER, mutations_of, with_switches
 from source_copy import Failed
@@ -109,26 +108,28 @@ class SwitchTest(InFolder):
             calls += (f'std::printf("{number} %d %ld %ld %ld\\n", seed, sample(a, b), '
                       f"patched{number}::sample(a, b), switched{number}::sample(a, b));\n")
         (self.folder / "main.cc").write_text(f"""#include "{SWITCH_HEADER}"\n{text}{SAMPLE}
-            int main() {{ for (int seed = 1; seed <= 25; ++seed) {{
-              drawn::begin_seed(seed); const int a = seed % 5, b = seed / 5; {calls} }} }}""")
+            int main(int count, char** words) {{ for (int seed = 1; seed <= 25; ++seed) {{
+              const int a = seed % 5, b = seed / 5;
+              if (count == 1 || std::atoi(words[1]) == seed) {{ {calls} }} }} }}""")
         built = self.call("g++", "-std=c++20", "-w", "main.cc", "-o", "main")
         self.assertEqual(built.returncode, 0, built.stderr)
 
-        def rows(**switches):
-            output = self.call("./main", env=os.environ | switches, check=True).stdout
+        def rows(*seed, **switches):
+            output = self.call("./main", *seed, env=os.environ | switches, check=True).stdout
             return [line.split() for line in output.splitlines()]
 
-        off = rows(HOLDFAST_MUTANT_LOG="log")
-        log = set((self.folder / "log").read_text().splitlines())
+        off = [row for seed in map(str, range(1, 26))
+               for row in rows(seed, HOLDFAST_MUTANT_LOG=seed)]
+        logs = {seed: (self.folder / str(seed)).read_text().splitlines() for seed in range(1, 26)}
         for number, seed, original, patched, switched in off:
             self.assertEqual(switched, original)
             if patched != original:
-                self.assertTrue(f"{number} {seed} differs" in log, every[int(number) - 1])
+                self.assertIn(f"{number} differs", logs[int(seed)], every[int(number) - 1])
         shifted = next(n for n, m in enumerate(every, 1) if m.after == "low > high")
-        self.assertEqual([seed for seed in range(26) if f"{shifted} {seed} differs" in log],
+        self.assertEqual([seed for seed in logs if f"{shifted} differs" in logs[seed]],
                          [6, 12, 18, 24])
         for on, mutation in enumerate(every, 1):
-            for number, _, original, patched, switched in rows(HOLDFAST_MUTANT=str(on)):
+            for number, _, original, patched, switched in rows(HOLDFAST_MUTANT=f"999,{on}"):
                 self.assertEqual(switched, patched if int(number) == on else original, mutation)
 
 
@@ -168,71 +169,29 @@ class ChoiceTest(InFolder):
             choose(iter(order), 100, {PATH: "a"}, lambda *_: "")
 
 
-# Mutant 1 is not reached, 2 never differs, and the others change the seeds 3 and 7 of 10.
-SIMULATOR = """
-import json, os, sys
-first, count = (int(sys.argv[sys.argv.index(flag) + 1]) for flag in ("--seed", "--seeds"))
-mutant, seeds = int(os.environ["HOLDFAST_MUTANT"]), range(first, first + count)
-print(mutant, first, count, file=open("../../calls", "a"), flush=True)
-if mutant == 0:
-    open(os.environ["HOLDFAST_MUTANT_LOG"], "a").write("2 1 reached\\n" + "".join(
-        f"{k} {seed} differs\\n" for k in range(3, 10) for seed in (7, 3)))
-failures, code = [], 0
-if (mutant == 4 and 7 in seeds) or 11 in seeds:
-    failures = [{"seed": "7", "kind": "safety", "violations": [{"property": "agreement"}]}]
-    code = 12
-if mutant == 5 or (mutant == 6 and count == 1):
-    code = 14
-if mutant == 7:
-    os.kill(os.getpid(), 9)
-if mutant >= 8:
-    ballast = b"x" * (200 << 20) if mutant == 9 else None
-    while True:
-        pass
-json.dump({"failures": failures, "totals": {"undecided": int(code == 14)}}, open("run.json", "w"))
-sys.exit(code)
-"""
+class ClassesTest(unittest.TestCase):
+    @staticmethod
+    def bugs(body, header=""):
+        text = f"A::A() : a_{{1}} {{}}\n\nvoid A::f(Slot& slot, int left) {{\n{body}\n}}\n"
+        found = bugs_of_classes({PATH: text, "protocol/a.h": header})
+        return {name.removeprefix(f"{PATH} A::f: "): m.kind for name, m in found.items()}
 
+    def test_each_class_takes_state_and_no_local_variable(self):
+        body = """--size_; left -= 1; slot.sent = false; bool ok = false; ok = false; ++size_;
+                  known_.erase(id); std::erase_if(old_, g); last_ = {}; names.clear();
+                  timer_.set(at); due_ = loop_.now() + k; if (a) --size_; is_due_ = now > due_;"""
+        self.assertEqual(self.bugs(body), {
+            "size_ -= 1": COUNTER, "size_ -= 1 #2": COUNTER, "slot.sent = false": FLAG,
+            "known_.erase(id)": CACHE, "std::erase_if(old_, g)": CACHE, "last_ = {}": CACHE,
+            "timer_.set(at)": TIMER, "due_ = loop_.now() + k": TIMER})
 
-class HuntTest(InFolder):
-    def hunter(self, limits=Limits()):
-        program = self.folder / "simulator"
-        program.write_text(f"#!{sys.executable} -S{SIMULATOR}")
-        program.chmod(0o755)
-        return Hunter(str(program), self.folder / "runs", limits)
+    def test_a_counter_keeps_its_name_when_it_becomes_an_amount(self):
+        self.assertEqual(self.bugs("bytes_.remove(n); bytes_.clear();", "Amount bytes_;"),
+                         self.bugs("\n\ng(); bytes_ -= n; bytes_ = 0;"))
 
-    def test_only_seeds_that_differ_are_run(self):
-        hunter = self.hunter()
-        baseline = hunter.baseline(10, 1)
-        self.assertEqual([hunter.hunt(number, baseline) for number in range(1, 8)], [
-            Result(10, False, "not reached"), Result(10, False, "never differs"),
-            Result(10, False, "reached, by 2 of 10 seeds"), Result(10, True, "agreement", 7),
-            Result(10, True, "too many undecided seeds (exit 14)"),
-            Result(10, False, "reached, by 2 of 10 seeds"),
-            Result(10, True, "crash of the simulator (signal 9)", 3)])
-        self.assertEqual((self.folder / "calls").read_text().splitlines()[:5],
-                         ["0 1 10", "3 3 1", "3 7 1", "4 3 1", "4 7 1"])
-
-    def test_a_test_that_fails_saves_the_seeds(self):
-        test = self.folder / "own_test"
-        test.write_text('#!/bin/sh\n[ $HOLDFAST_MUTANT != 0 ] && exit $((HOLDFAST_MUTANT == 1))\n'
-                        'printf "1 0 differs\\n2 0 differs\\n" >> "$HOLDFAST_MUTANT_LOG"\n')
-        test.chmod(0o755)
-        hunter = self.hunter()
-        baseline = hunter.baseline(10, 1, [str(test)])
-        self.assertEqual([hunter.hunt(number, baseline) for number in (1, 2)],
-                         [Result(10, True, "test own_test"), Result(10, False, "never differs")])
-
-    def test_a_hang_and_growing_memory_count_as_found(self):
-        baseline = self.hunter().baseline(10, 1)
-        self.assertEqual(self.hunter(Limits(0, 0)).hunt(8, baseline),
-                         Result(10, True, "hang (no end within 0 s of processor time)", 3))
-        self.assertEqual(self.hunter(Limits(worker_bytes=100 << 20)).hunt(9, baseline),
-                         Result(10, True, "more than 100 MiB of memory", 3))
-
-    def test_the_seeds_must_pass_without_mutants(self):
-        with self.assertRaisesRegex(Failed, r"all mutants off .*agreement, seed 7"):
-            self.hunter().baseline(11, 1)
+    def test_checks_of_state_are_left_alone(self):
+        text = "void A::check_state() const {\n  if (a < b) sum_ -= 1;\n}\n"
+        self.assertEqual((bugs_of_classes({PATH: text}), mutations_of(PATH, text)), ({}, []))
 
 
 class TableTest(InFolder):
@@ -240,24 +199,24 @@ class TableTest(InFolder):
         mutations = (m for m in mutations_of(PATH, SAMPLE) if m.line > 6 and "comparison" in m.kind)
         mutants = [Mutant(number, m.path, m.line, m.kind, m.patch(SAMPLE))
                    for number, m in enumerate(itertools.islice(mutations, 4), 1)]
-        record = Record(self.folder)
+        record = Record(self.folder / "draw")
         record.put_draw(Draw("commit abc", "program", mutants))
-        record.put_baseline(Baseline(10, 1, [], {}))
-        record.put_result(1, Result(10, True, "agreement", 7))
-        record.put_result(2, Result(10, False, "not reached"))
-        record.put_result(3, Result(10, False, "reached, by 2 of 10 seeds"))
-        record.put_result(4, Result(5, True, "of another number of seeds", 1))
-        self.assertEqual(totals(record), "4 mutants: 0 found by tests, 1 more by seeds, 2 survived "
-                                         "(not sorted yet: 2), 1 not hunted yet")
-        record.put_result(4, Result(10, True, "test log_test"))
+        record.put_results({1: Result(how="agreement", seed=7), 2: Result(10),
+                            3: Result(10, is_reached=True, passes=2)})
+        self.assertEqual(totals(record).splitlines()[-1],
+                         "* all: 1 of 4 found (25%); not sorted yet: 2; not hunted yet: 1")
+        record.put_results({4: Result(how="test log_test")})
         record.put_verdict(mutants[1], "none", "a | b\n<i>")
-        self.assertEqual(totals(record), "4 mutants: 1 found by tests, 1 more by seeds, 2 survived "
-                                         "(harmless: 1, not sorted yet: 1)")
+        flipped, shifted, every = totals(record).splitlines()
+        self.assertEqual(every, "* all: 2 of 4 found (50%), 1 of them by tests, 67% without the "
+                                "harmless ones; harmless: 1, not sorted yet: 1")
+        self.assertTrue(shifted.startswith("* shifted comparison: 0 of 1 found"), shifted)
         rows = table(record, "command").splitlines()[-4:]
         self.assertTrue(rows[0].endswith("| found: agreement, seed 7 |  |"), rows[0])
         self.assertEqual(rows[1], r"| 2 | `protocol/a.cc:7` | shifted comparison "
                                   r"| `if (low >= high \|\|` → `if (low > high \|\|` "
-                                  r"| survived: not reached | harmless, because a \| b \<i\> |")
+                                  "| survived: not reached in 10 seeds "
+                                  r"| harmless, because a \| b \<i\> |")
         self.assertTrue(rows[2].endswith("| not sorted yet |"), rows[2])
         record.clear()
         self.assertEqual((record.draw(), len(record.verdicts())), (None, 1))

@@ -27,10 +27,14 @@ def commit_of(revision: str) -> str:
     raise Failed(f"--commit: {revision!r} is no commit of this repository; git log lists them")
 
 
+def name_of(commit: str) -> str:
+    if commit:
+        return f"commit {commit}"
+    return f"working tree at {git('describe', '--always', '--dirty') or 'no commit'}"
+
+
 def copy_of(commit: str, folder: pathlib.Path) -> tuple[str, SourceCopy]:
     """The name of the sources, and a copy in `folder`.  Without a commit: the working tree."""
-    if commit:
-        files = export(ROOT, commit, folder / "commit")
-        return f"commit {commit}", SourceCopy(folder / "commit", files, folder)
-    name = f"working tree at {git('describe', '--always', '--dirty') or 'no commit'}"
-    return name, SourceCopy(ROOT, Tree(ROOT).files, folder)
+    root = folder / "commit" if commit else ROOT
+    files = export(ROOT, commit, root) if commit else Tree(ROOT).files
+    return name_of(commit), SourceCopy(root, files, folder)

@@ -8,6 +8,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(ROOT / "tools" / "lint"))
 
 import mutant_files  # noqa: E402
+from replacements import Refused  # noqa: E402
 from source_copy import Failed, SourceCopy  # noqa: E402
 from tree import Tree  # noqa: E402
 
@@ -51,7 +52,7 @@ def run(program, main):
     """Runs it as the whole of a program; errors are told as those of `program`."""
     try:
         sys.exit(main())
-    except (Failed, mutant_files.Refused) as problem:
+    except (Failed, Refused) as problem:
         print(f"{program}: {problem}", file=sys.stderr)
         sys.exit(2)
     except KeyboardInterrupt:
@@ -74,8 +75,3 @@ def mutants_in(folder):
     if not files:
         raise Failed(f"{folder} has no file NAME{mutant_files.SUFFIX}")
     return [mutant_files.parse(str(file), file.read_text(encoding="utf-8")) for file in files]
-
-
-def changed_files(mutant):
-    """{path: text with the bug}"""
-    return mutant_files.changed_files(ROOT, mutant)

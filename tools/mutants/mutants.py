@@ -16,6 +16,7 @@ not apply or build; 130 interrupted
 """
 
 import argparse
+import dataclasses
 import datetime
 import hashlib
 import json
@@ -23,16 +24,18 @@ import os
 import re
 import shlex
 import shutil
+import signal
 import statistics
 import subprocess
 import sys
 import time
 
 import first_seed
+from hunt import EVERY_SEED
 from mutant_bench import ROOT, WORK, Bench, choose, run
 from mutants_explored import explore
 from source_copy import Failed
-from switched_bench import SwitchedBench, switched_mutants
+from switched_bench import SwitchedBench
 from switched_runs import EXIT_UNDECIDED
 
 FIRST_SEED = 1
@@ -62,7 +65,8 @@ def parse_arguments():
     parser.add_argument("names", nargs="*", metavar="NAME", help="a mutant, properties/mutants/NAME.mutant (default: all)")
     parser.add_argument("--list", action="store_true", help="show what each mutant breaks, without running them")
     parser.add_argument("--budget", type=duration, default="30m", metavar="T",
-                        help="stop searching for a mutant after this much real time (default 30m)")
+                        help="stop searching for a mutant after this much real time (default 30m); with --switched, "
+                             "after seeds that cost so much processor time")
     parser.add_argument("--jobs", type=positive, default=os.cpu_count() or 1, metavar="J",
                         help="worker processes (default: one per core)")
     parser.add_argument("--resume", action="store_true",
@@ -70,8 +74,8 @@ def parse_arguments():
     parser.add_argument("--find-only", action="store_true",
                         help="do not shrink, replay or export failures; --resume without this flag runs such mutants again")
     parser.add_argument("--switched", action="store_true",
-                        help="build one simulator with all mutants that its seeds find, each behind a switch, instead of "
-                             "one for each; much faster for many mutants")
+                        help="build all mutants at once, each behind a switch, and hunt them together; much faster for "
+                             "many mutants")
     parser.add_argument("--write", action="store_true",
                         help="record in each header the seed that found the mutant; without NAME and --find-only, and if "
                              "all are found, also write the table to build/mutants/mutants.md")
@@ -163,18 +167,32 @@ def check_harmless_alone(mutant, program, result):
     for first, count in ((result["seed"], 1), (FIRST_SEED, CONTROL_SEEDS)):
         control = f"without-{mutant.scenario}"
         alone = play(program, "run", control, "--seed", first, "--seeds", count, "--jobs", 1, "--no-shrink",
-                     cwd=WORK / mutant.name)
+                     cwd=WORK)
         if alone.returncode != 0 and (alone.returncode, count) != (EXIT_UNDECIDED, 1):
             return f"it fails without the earlier release, too: run {control} --seed {first} --seeds {count}"
     return None
 
 
-def check_switched_off(bench, mutant, result):
-    """That the mutant fails the seed, and not what the others have added to the program.  What is wrong, or None."""
-    command = ("run", mutant.scenario, "--seed", result["seed"], "--seeds", 1, "--jobs", 1, "--no-shrink", *mutant.flags)
-    if (status := play(bench.without(mutant), *command, cwd=WORK / mutant.name).returncode) not in (0, EXIT_UNDECIDED):
-        return f"seed {result['seed']} fails with all mutants off, too (exit {status})"
-    return None
+def find_together(bench, mutants, arguments):
+    """By name, the results of those with Caught-by that have a switch."""
+    def tell(mutant, hunted):
+        print(f"  seed {hunted.found[0]} finds {mutant.name}", flush=True)
+
+    results = {}
+    for search, pairs in bench.hunts([m for m in mutants if m.caught_by], tell):
+        for mutant, hunted in pairs:
+            hunted.first_seed = mutant.first_seed
+        search.run(EVERY_SEED, arguments.jobs, arguments.budget)
+        broken = f"; {search.broken_text()}" if search.broken else ""
+        if broken:
+            print(f"{pairs[0][0].scenario}{broken}", flush=True)
+        for mutant, hunted in pairs:
+            seed, how = hunted.found or (None, None)
+            is_recorded = seed == mutant.first_seed
+            results[mutant.name] = {"problem": hunted.miss_text(search.last_seed(1)) + broken} if seed is None else {
+                "property": how, "seed": seed, "seeds": 1 if is_recorded else seed, "small": MISSING,
+                "found_s": 0 if is_recorded else search.cost(seed), "story_s": 0}
+    return results
 
 
 def run_test(bench, mutant):
@@ -319,15 +337,16 @@ class Ledger:
         return row
 
 
-def simulate(bench, mutant, arguments):
+def simulate(bench, mutant, arguments, found):
+    """`found`: its result of find_together(), or None."""
     if mutant.test:
         return run_test(bench, mutant)
     if mutant.gate:
         return run_gate(bench, mutant, arguments)
     program = bench.plant(mutant)
-    result = find(mutant, program, arguments) | {"find_only": arguments.find_only}
-    if not result.get("problem") and arguments.switched and bench.holds(mutant):
-        result["problem"] = check_switched_off(bench, mutant, result)
+    if found and not found.get("problem") and not arguments.find_only:
+        mutant, found = dataclasses.replace(mutant, first_seed=found["seed"]), None
+    result = (found or find(mutant, program, arguments)) | {"find_only": arguments.find_only}
     if not result.get("problem") and not arguments.find_only:
         result["problem"] = check_story(mutant, program, result)
     if not result.get("problem") and mutant.is_incompatibility:
@@ -346,10 +365,10 @@ def check_explored(bench, mutant, arguments):
     return {"explored": found["said"].partition(":")[0]}
 
 
-def examine(bench, mutant, arguments):
+def examine(bench, mutant, arguments, found):
     """A mutant that does not build or run is a problem of its own, and no reason to leave the others out."""
     try:
-        result = simulate(bench, mutant, arguments)
+        result = simulate(bench, mutant, arguments, found)
         if mutant.explored and not result.get("problem"):
             result |= check_explored(bench, mutant, arguments)
         return result
@@ -366,12 +385,16 @@ def digest_of(core, mutant):
 def hunt_all(bench, chosen, arguments):
     ledger, core = Ledger(), bench.digest()
     digests = {m.name: digest_of(core, m) for m in chosen}
-    for number, mutant in enumerate(chosen, 1):
-        if arguments.resume and ledger.holds(mutant.name, digests[mutant.name], arguments.find_only):
-            continue
+    left = [m for m in chosen if not (arguments.resume and ledger.holds(m.name, digests[m.name], arguments.find_only))]
+    found = {}
+    if arguments.switched:
+        found = find_together(bench, left, arguments)
+        # A mutant without a switch changes the build that the others share.
+        left.sort(key=lambda mutant: not bench.holds(mutant))
+    for number, mutant in enumerate(left, 1):
         if sys.stderr.isatty():
-            print(f"\r\033[Kmutant {number} of {len(chosen)}: {mutant.name}", end="\r", file=sys.stderr, flush=True)
-        result = examine(bench, mutant, arguments) | {"digest": digests[mutant.name]}
+            print(f"\r\033[Kmutant {number} of {len(left)}: {mutant.name}", end="\r", file=sys.stderr, flush=True)
+        result = examine(bench, mutant, arguments, found.get(mutant.name)) | {"digest": digests[mutant.name]}
         say(mutant, result)
         ledger.put(mutant.name, result)
     results = {m.name: ledger.found(m) for m in chosen}
@@ -396,7 +419,9 @@ def main():
         for mutant in chosen:
             print(f"{mutant.name}: {mutant.breaks} ({', '.join(mutant.caught_by or mutant.test) or 'the gates'})")
         return 0
-    results = hunt_all(SwitchedBench(switched_mutants()) if arguments.switched else Bench(), chosen, arguments)
+    # The simulators of a switched hunt have their own process groups, so this process must live to stop them.
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
+    results = hunt_all(SwitchedBench(arguments.jobs) if arguments.switched else Bench(), chosen, arguments)
     print(summary_of(results.values()))
     failed = any(r.get("problem") for r in results.values())
     if arguments.write:

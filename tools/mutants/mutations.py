@@ -1,7 +1,7 @@
 """The small changes that can be made to a C++ source, each as a patch and behind a switch."""
 
 import difflib
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 
 from cpp_tokens import ASSIGNMENTS, Tokens
@@ -45,11 +45,18 @@ class Mutation:
             f"a/{self.path}", f"b/{self.path}"))
 
 
-def with_switches(text: str, mutations: Mapping[int, Mutation]) -> str:
-    """The source with these mutations, which must not overlap.  Every line keeps its number."""
-    for number, mutation in sorted(mutations.items(), key=lambda item: -item[1].start):
+def with_switches(text: str, mutations: Mapping[int, Mutation],
+                  insertions: Iterable[tuple[int, str]] = ()) -> str:
+    """The source with these mutations, which must not overlap, and with these texts inserted at
+    their offsets.  Every line keeps its number."""
+    edits = [(at, at, inserted) for at, inserted in insertions]
+    for number, mutation in mutations.items():
         switched = mutation.switched.replace(_ID, str(number))
-        text = text[:mutation.start] + switched + text[mutation.end:]
+        # A dropped statement only gets a prefix, so the lambdas in it have room for insertions.
+        kept = mutation.before if switched.endswith(mutation.before) else ""
+        edits.append((mutation.start, mutation.end - len(kept), switched.removesuffix(kept)))
+    for start, end, new in sorted(edits, reverse=True):
+        text = text[:start] + new + text[end:]
     return f'#include "{SWITCH_HEADER}"\n#line 1\n{text}'
 
 
@@ -137,7 +144,8 @@ def _conditions(tokens: Tokens, i: int) -> Iterator[Mutation]:
         if _may_have_effect(tokens, *span):
             switched = f"(::drawn::take({_ID}) ? {neutral} : {original})"
         else:
-            switched = f"(::drawn::is_on({_ID}) ? {neutral} : {_choose(original, neutral)})"
+            switched = (f"(::drawn::take({_ID}, false) && ::drawn::take({_ID}) ? {neutral} : "
+                        f"{_choose(original, neutral)})")
         yield _mutation(tokens, span, "dropped condition", neutral, switched)
 
 
@@ -218,8 +226,12 @@ def _other_variables(tokens: Tokens, i: int, variables: list[_Variable]) -> Iter
 
 
 def _left_alone(tokens: Tokens) -> set[int]:
-    """Assertions, coverage points with their conditions, and what the compiler evaluates."""
+    """Assertions, checks of state, coverage points with their conditions, and what the compiler
+    evaluates."""
     found: set[int] = set()
+    for block in tokens.blocks:
+        if tokens.block_around(block) < 0 and "check_state" in tokens.function_around(block + 1)[0]:
+            found.update(range(block, tokens.partner[block]))
     for i in range(len(tokens.all)):
         if tokens[i] in _TESTER and tokens[i + 1] == "(":
             first = i
@@ -233,6 +245,14 @@ def _left_alone(tokens: Tokens) -> set[int]:
                          or tokens[j - 2] == "if"), i)
             found.update(range(i, tokens.partner.get(last, last)))
     return found
+
+
+def dropped_statements(tokens: Tokens) -> Iterator[tuple[int, Mutation]]:
+    """Each with its first token."""
+    left_alone = _left_alone(tokens)
+    for i in range(len(tokens.all)):
+        if i not in left_alone:
+            yield from ((i, mutation) for mutation in _statements(tokens, i))
 
 
 def mutations_of(path: str, text: str) -> list[Mutation]:

@@ -30,16 +30,22 @@ class SourceCopy:
         self.tree = self.work / "tree"
         self.tree.mkdir(parents=True, exist_ok=True)
 
-    def refresh(self):
-        """The sources as they are; files that did not change keep their times, and are not built again."""
-        wanted = set(self.files)
-        for path in self.files:
-            content, copy = (self.root / path).read_bytes(), self.tree / path
-            if copy.exists() and copy.read_bytes() == content:
-                continue
+    def write(self, path, content):
+        """A file that does not change keeps its time, and is not built again."""
+        copy = self.tree / path
+        if not copy.exists() or copy.read_bytes() != content:
             copy.parent.mkdir(parents=True, exist_ok=True)
             copy.write_bytes(content)
-            shutil.copymode(self.root / path, copy)
+
+    def refresh(self, texts=None):
+        """The sources as they are, but with `texts`, by path, in their place or in addition."""
+        texts = texts or {}
+        wanted = {*self.files, *texts}
+        for path, text in texts.items():
+            self.write(path, text.encode())
+        for path in wanted - set(texts):
+            self.write(path, (self.root / path).read_bytes())
+            shutil.copymode(self.root / path, self.tree / path)
         for copy in self.tree.rglob("*"):
             path = copy.relative_to(self.tree).as_posix()
             if copy.is_file() and not path.startswith("build/") and path not in wanted:

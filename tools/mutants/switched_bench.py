@@ -1,20 +1,26 @@
-"""One simulator with all mutants that its seeds find, each behind a switch."""
+"""One build of the working tree with the named mutants, the classes of bugs and a reader's bugs."""
 
-import functools
-import hashlib
 import pathlib
 import shlex
 import shutil
 from collections import defaultdict
+from collections.abc import Callable, Iterator, Sequence
 from typing import Protocol
 
-from block_switches import fits, with_blocks
-from draw_build import SWITCHES
-from mutant_bench import ROOT, WORK, Bench, changed_files, choose
-from mutations import SWITCH_HEADER
-from source_copy import Failed
+from bug_classes import bugs_of_classes
+from draw_build import DrawBuild
+from hunt import Hunt, Hunted
+from mutant_bench import WORK, Bench, Refused, choose, mutant_files, mutants_in, source_hash
+from source_copy import Failed, SourceCopy
+from switched_build import SwitchedBuild, numbers_of
+from switched_runs import SwitchedRuns, seed_command
 
 _FOLDER = WORK / "switched"
+# A reader's bugs stay in the build until another reader's come, so that all hunts share it.
+_READER = _FOLDER / "reader"
+_SIMULATOR = "bin/holdfast-sim"
+# Long enough for a judge of liveness to end a run in which members spin.
+_PATIENCE_SECONDS = 30
 
 
 class Mutant(Protocol):
@@ -25,72 +31,106 @@ class Mutant(Protocol):
     scenario: str
     flags: tuple[str, ...]
     caught_by: tuple[str, ...]
-    changes: tuple[object, ...]
+    first_seed: int | None
 
 
-def switched_mutants() -> list[Mutant]:
-    return [m for m in choose([]) if m.caught_by and not m.is_incompatibility]
+def take_reader(folder: pathlib.Path) -> list[Mutant]:
+    """The mutants of this folder.  Each SwitchedBench holds them from now on."""
+    texts = {mutant.name: mutant.text for mutant in mutants_in(folder)}
+    shutil.rmtree(_READER, ignore_errors=True)
+    _READER.mkdir(parents=True)
+    for name, text in texts.items():
+        (_READER / f"{name}.mutant").write_text(text, encoding="utf-8")
+    return list(mutants_in(_READER))
 
 
 class SwitchedBench(Bench):
-    """Mutant K of `mutants` has the number K + 1.  Any other mutant is built by itself."""
+    """A named mutant that no switch can hold is built by itself, in the same copy."""
 
-    def __init__(self, mutants: list[Mutant]) -> None:
+    def __init__(self, jobs: int) -> None:
         super().__init__()
-        self._mutants = mutants
-        self._number_of = {mutant.name: number for number, mutant in enumerate(mutants, 1)}
+        # Everything is read from this copy, so the working tree may change during a hunt.
+        self._plain = SourceCopy(self.root, self.files, _FOLDER / "plain")
+        self.survey = DrawBuild(self._plain, jobs, "fast")
+        bugs = bugs_of_classes(self.survey.sources)
+        self.class_numbers = numbers_of(bugs)
+        self.classes = {number: bugs[name] for name, number in self.class_numbers.items()}
+        self.switches = SwitchedBuild(SourceCopy(self._plain.tree, self.files, _FOLDER), jobs,
+                                      self.classes)
+        written = choose([]) + (mutants_in(_READER) if _READER.exists() else [])
+        self._numbers = numbers_of((mutant.path for mutant in written), self.classes)
+        self._held: set[str] = set()
+        self._built: set[str] = set()  # the targets that are up to date, and hold only switches
+        for mutant in written:
+            try:
+                if self.switches.add(self._numbers[mutant.path], self._changed(mutant)):
+                    self._held.add(mutant.path)
+            except Refused as problem:
+                self.switches.left_out[self._numbers[mutant.path]] = str(problem)
 
-    def _add_switches(self, tree: pathlib.Path) -> None:
-        mutated: dict[str, dict[int, str]] = defaultdict(dict)
-        for number, mutant in enumerate(self._mutants, 1):
-            for path, text in changed_files(mutant).items():
-                if not fits(path, (ROOT / path).read_text(encoding="utf-8"), text):
-                    raise Failed(f"{mutant.path} changes {path} outside a function; there it may "
-                                 "only add declarations")
-                mutated[path][number] = text
-        shutil.copyfile(SWITCHES, tree / SWITCH_HEADER)
-        for path, texts in mutated.items():
-            text = with_blocks(path, (ROOT / path).read_text(encoding="utf-8"), texts)
-            (tree / path).write_text(text, encoding="utf-8")
+    def _changed(self, mutant: Mutant) -> dict[str, str]:
+        return dict(mutant_files.changed_files(self._plain.tree, mutant))
 
-    def _digest_of_inputs(self) -> str:
-        digest = hashlib.sha256(repr([mutant.changes for mutant in self._mutants]).encode())
-        for path in self.files:
-            # Pages and certificates may be written while this simulator is in use.
-            if not path.endswith(".md") and "explore/certificates/" not in path:
-                digest.update(f"\0{path}\0".encode() + (ROOT / path).read_bytes())
-        return digest.hexdigest()[:16]
+    def program(self, target: str) -> pathlib.Path:
+        """With all switches off."""
+        if target not in self._built:
+            print(f"building {target}; the progress is in {_FOLDER / 'build.log'}", flush=True)
+            self.switches.build([target])
+            self._built.add(target)
+        return self.switches.folder / target
 
-    @functools.cached_property
-    def program(self) -> pathlib.Path:
-        """It is kept outside the copy of the sources, in which other mutants are built."""
-        kept: pathlib.Path = _FOLDER / self._digest_of_inputs() / "holdfast-sim"
-        if not kept.exists():
-            print(f"building {len(self._mutants)} mutants; the progress is in {WORK / 'build.log'}",
-                  flush=True)
-            built = self.build(self._add_switches)
-            shutil.rmtree(_FOLDER, ignore_errors=True)
-            kept.parent.mkdir(parents=True)
-            pathlib.Path(shutil.copy(built, kept.with_suffix(".part"))).rename(kept)
-        return kept
+    def holds(self, mutant: Mutant) -> bool:
+        return mutant.path in self._held
 
-    def _with_switch(self, number: int) -> pathlib.Path:
-        script = self.program.with_name(f"mutant-{number}")
-        script.write_text(f"#!/bin/sh\nHOLDFAST_MUTANT={number} exec "
-                          f'{shlex.quote(str(self.program))} "$@"\n', encoding="utf-8")
+    def why_left_out(self, mutant: Mutant) -> str:
+        return self.switches.left_out.get(self._numbers[mutant.path], "")
+
+    def digest(self, *flags: str) -> str:
+        return str(source_hash(self.program("bin/source_hash"), *flags))
+
+    def _with(self, mutant: Mutant, target: str) -> pathlib.Path:
+        if not self.holds(mutant) and not self.why_left_out(mutant):
+            self._built.clear()
+            self.switches.build([target], self._changed(mutant))
+            return self.switches.folder / target
+        program, script = self.program(target), _FOLDER / "with-mutant"
+        if why := self.why_left_out(mutant):
+            raise Failed(why)
+        script.write_text(f"#!/bin/sh\nHOLDFAST_MUTANT={self._numbers[mutant.path]} exec "
+                          f'{shlex.quote(str(program))} "$@"\n', encoding="utf-8")
         script.chmod(0o755)
         return script
 
-    def holds(self, mutant: Mutant) -> bool:
-        return mutant.name in self._number_of
-
     def plant(self, mutant: Mutant) -> pathlib.Path:
-        if self.holds(mutant):
-            return self._with_switch(self._number_of[mutant.name])
-        return pathlib.Path(super().plant(mutant))
+        return self._with(mutant, *self.target_of(mutant) or [_SIMULATOR])
 
     def plant_for_checker(self, mutant: Mutant) -> pathlib.Path:
-        return self.plant(mutant) if self.holds(mutant) else super().plant_for_checker(mutant)
+        return self._with(mutant, _SIMULATOR)
 
     def without(self, mutant: Mutant) -> pathlib.Path:
-        return self._with_switch(0) if self.holds(mutant) else super().without(mutant)
+        return self.program(*self.target_of(mutant) or [_SIMULATOR])
+
+    def _hunted(self, mutant: Mutant) -> Hunted:
+        number = self._numbers[mutant.path]
+        return Hunted(number, mutant.caught_by, apart=self.switches.overlapping(number),
+                      patience=_PATIENCE_SECONDS)
+
+    def hunts(self, mutants: Sequence[Mutant], tell: Callable[[Mutant, Hunted], None]
+              ) -> Iterator[tuple[Hunt, list[tuple[Mutant, Hunted]]]]:
+        """One hunt for each scenario and its flags, for the caller to run, with its mutants.
+        Those without a switch are in none."""
+        groups = defaultdict(list)
+        for mutant in filter(self.holds, mutants):
+            target, = self.target_of(mutant) or [self.survey.target]
+            groups[target, mutant.scenario, *mutant.flags].append(mutant)
+        runs = SwitchedRuns(_FOLDER / "runs")
+        try:
+            for (target, *search), group in groups.items():
+                program = str(self.program(target))
+                pairs = [(m, self._hunted(m)) for m in group if not self.why_left_out(m)]
+                mutant_of = {hunted: mutant for mutant, hunted in pairs}
+                yield Hunt(lambda seed, on, seconds: runs.run(seed_command(program, seed, *search),
+                                                              on, seconds),
+                           list(mutant_of), lambda hunted: tell(mutant_of[hunted], hunted)), pairs
+        finally:
+            runs.interrupted.set()

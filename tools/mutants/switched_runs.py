@@ -1,52 +1,46 @@
-"""Runs a program that holds many mutants, with one of them on, and within limits."""
+"""Runs a program that holds many mutants, with some of them on, and within limits."""
 
 import json
 import os
 import pathlib
-import shutil
+import select
 import signal
 import subprocess
+import tempfile
 import threading
-import time
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from dataclasses import dataclass
-from typing import Any
 
 EXIT_UNDECIDED = 14
+UNDECIDED, HANG = "undecided", "hang"
 _EXIT_INTERRUPTED = 130
-_LOOK_SECONDS = 0.5
+_LOOK_SECONDS = 0.15
 
 
 @dataclass(frozen=True)
 class Ended:
-    exit_code: int
-    report: Any  # None if the program wrote no run.json
-    stopped: str  # why it was killed, if it was
+    failure: str  # the property that broke first, or another reason; empty if the run passed
     seconds: float  # of processor time, with the children that it has waited for
-
-    def failure(self) -> tuple[str, int | None]:
-        """How it failed, and at which seed."""
-        if self.stopped:
-            return self.stopped, None
-        if self.report and self.report["failures"]:
-            failure = self.report["failures"][0]
-            how = failure["kind"]
-            if failure["violations"]:
-                how = failure["violations"][0]["property"]
-            elif "did not end within" in failure["crash"]:
-                how = "hang"
-            return how, int(failure["seed"])
-        if self.exit_code == EXIT_UNDECIDED:
-            return f"too many undecided seeds (exit {EXIT_UNDECIDED})", None
-        if self.exit_code < 0:
-            return f"crash of the simulator (signal {-self.exit_code})", None
-        return f"exit {self.exit_code}", None
+    reached: frozenset[int]  # the mutants whose place was run, whether on or off
+    differs: frozenset[int]  # those of them that change what happens there
+    latest: tuple[int, ...] = ()  # the same, those first whose place was first run latest
 
 
-def seeds_command(program: str, seeds: range, jobs: int, *more: str) -> list[str]:
-    """Plays these seeds until one fails."""
-    return [program, "run", *more, "--seed", str(seeds.start), "--seeds", str(len(seeds)),
-            "--jobs", str(jobs), "--failures", "1", "--no-shrink", "--json", "run.json"]
+def seed_command(program: str, seed: int, *more: str) -> list[str]:
+    return [program, "run", *more, "--seed", str(seed), "--seeds", "1", "--jobs", "1",
+            "--no-shrink", "--json", "run.json"]
+
+
+def _failure(exit_code: int, report: pathlib.Path) -> str:
+    if exit_code in (0, EXIT_UNDECIDED):
+        return UNDECIDED if exit_code else ""
+    try:
+        failure = json.loads(report.read_bytes())["failures"][0]
+    except (FileNotFoundError, ValueError, IndexError):
+        return "no_abort" if exit_code < 0 else f"exit {exit_code}"
+    if failure["violations"]:
+        return str(failure["violations"][0]["property"])
+    return "no_abort" if failure["kind"] == "crash" else str(failure["kind"])
 
 
 def _largest_use(group: int) -> tuple[float, int]:
@@ -64,47 +58,42 @@ def _largest_use(group: int) -> tuple[float, int]:
 
 
 class SwitchedRuns:
-    """Several threads may run at once.  The files of mutant K's last run are in `folder`/K."""
+    """Several threads may run at once.  Each run has a folder in `folder` while it lasts."""
 
     def __init__(self, folder: pathlib.Path, bytes_max: int = 3 << 30) -> None:
-        self.folder, self._bytes_max = folder, bytes_max
+        self._folder, self._bytes_max = folder, bytes_max
         self.interrupted = threading.Event()
-
-    def _excess(self, group: int, seconds: float) -> str:
-        used_seconds, used_bytes = _largest_use(group)
-        if used_seconds > seconds:
-            return f"hang (no end within {seconds:.0f} s of processor time)"
-        if used_bytes > self._bytes_max:
-            return f"more than {self._bytes_max >> 20} MiB of memory"
-        return ""
 
     def _wait(self, process: subprocess.Popen[bytes], seconds: float) -> tuple[str, float]:
         """Why the process must be killed, or "" when it has ended; and its processor seconds."""
-        next_look = time.monotonic() + _LOOK_SECONDS
-        while not self.interrupted.wait(0.01):
-            pid, status, usage = os.wait4(process.pid, os.WNOHANG)
-            if pid != 0:
-                process.returncode = os.waitstatus_to_exitcode(status)
-                return "", usage.ru_utime + usage.ru_stime
-            if time.monotonic() >= next_look:
-                next_look = time.monotonic() + _LOOK_SECONDS
-                if excess := self._excess(process.pid, seconds):
-                    return excess, _largest_use(process.pid)[0]
+        with open(os.pidfd_open(process.pid), "rb") as end:
+            while not self.interrupted.is_set():
+                if select.select([end], [], [], _LOOK_SECONDS)[0]:
+                    _, status, usage = os.wait4(process.pid, 0)
+                    process.returncode = os.waitstatus_to_exitcode(status)
+                    return "", usage.ru_utime + usage.ru_stime
+                used_seconds, used_bytes = _largest_use(process.pid)
+                if used_bytes > self._bytes_max:
+                    return f"more than {self._bytes_max >> 20} MiB of memory", used_seconds
+                if used_seconds > seconds:
+                    return HANG, used_seconds
         raise KeyboardInterrupt
 
-    def run(self, number: int, command: Sequence[str], seconds: float) -> Ended:
-        """Number 0 turns all mutants off, and writes their log for places()."""
-        folder = self.folder / str(number)
-        shutil.rmtree(folder, ignore_errors=True)
-        folder.mkdir(parents=True)
-        switches = {"HOLDFAST_MUTANT": str(number), "RC_PARAMS": "seed=1"}
-        if number == 0:
-            switches["HOLDFAST_MUTANT_LOG"] = str(folder / "places.log")
-            (folder / "places.log").touch()
-        with open(folder / "output.txt", "wb") as output:
-            process = subprocess.Popen(command, cwd=folder, env=os.environ | switches,
-                                       stdin=subprocess.DEVNULL, stdout=output, stderr=output,
-                                       process_group=0)
+    def run(self, command: Sequence[str], on: Collection[int], seconds: float) -> Ended:
+        """The limit is in processor time, so that a loaded machine finds no false hang."""
+        self._folder.mkdir(parents=True, exist_ok=True)
+        with tempfile.TemporaryDirectory(dir=self._folder, ignore_cleanup_errors=True) as folder:
+            return self._run_in(pathlib.Path(folder), command, on, seconds)
+
+    def _run_in(self, folder: pathlib.Path, command: Sequence[str], on: Collection[int],
+                seconds: float) -> Ended:
+        log = folder / "places.log"
+        log.touch()
+        switches = {"HOLDFAST_MUTANT": ",".join(map(str, on)), "HOLDFAST_MUTANT_LOG": str(log),
+                    "RC_PARAMS": "seed=1"}
+        process = subprocess.Popen(command, cwd=folder, env=os.environ | switches,
+                                   stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL,
+                                   stderr=subprocess.DEVNULL, process_group=0)
         try:
             stopped, used = self._wait(process, seconds)
         finally:
@@ -113,13 +102,8 @@ class SwitchedRuns:
                 process.wait()
         if process.returncode == _EXIT_INTERRUPTED:
             raise KeyboardInterrupt
-        try:
-            report = json.loads((folder / "run.json").read_bytes())
-        except (FileNotFoundError, ValueError):
-            report = None
-        return Ended(process.wait(), report, stopped, used)
-
-    def places(self) -> list[tuple[int, int, str]]:
-        """Number, seed and "reached" or "differs", from the last run with all mutants off."""
-        lines = (self.folder / "0" / "places.log").read_text(encoding="utf-8").splitlines()
-        return [(int(number), int(seed), what) for number, seed, what in map(str.split, lines)]
+        places = [line.split() for line in log.read_text(encoding="utf-8").splitlines()]
+        differs = [int(number) for number, what in reversed(places) if what == "differs"]
+        return Ended(stopped or _failure(process.wait(), folder / "run.json"), used,
+                     frozenset(int(number) for number, _ in places), frozenset(differs),
+                     tuple(differs))

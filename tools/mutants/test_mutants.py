@@ -18,17 +18,29 @@ CHANGE = "\nFile: storage/count.cc\nReplace:\n  return 1;\nWith:\n  return 2;\n"
 # Every target is a link to the stand-in, which acts by the name of the link.
 NINJA = """#!/bin/sh
 for target; do :; done
-mkdir -p "build/release/${target%/*}"
-ln -sf "$PROJECT/build/stand_in" "build/release/$target"
-[ "$target" != bin/holdfast-sim ] || cat storage/count.cc >> "$PROJECT/build/compiled"
+case "$1 $2" in
+  "-t targets") exit ;;
+  "-t commands") exec echo "g++ -o count.o -c" ;;
+  -C*) cd "$2" ;;
+esac
+mkdir -p "${target%/*}"
+ln -sf "$PROJECT/build/stand_in" "$target"
+cp ../../storage/count.cc "$PROJECT/build/compiled"
+"""
+CMAKE = """#!/bin/sh
+mkdir -p "build/$2"
+cd "build/$2"
+echo '[{"command": "g++ -o count.o", "file": "storage/count.cc"}]' > compile_commands.json
 """
 STAND_IN = """
 import json, os, pathlib, sys
 build = pathlib.Path(os.environ["PROJECT"], "build")
 name, words = os.path.basename(sys.argv[0]), sys.argv[1:]
-planted = "return 1;" not in (build / "mutants/tree/storage/count.cc").read_text()
-if "HOLDFAST_MUTANT" in os.environ:
-    planted = os.environ["HOLDFAST_MUTANT"] != "0" or (build / "always_fails").exists()
+compiled, on = (build / "compiled").read_text(), os.environ.get("HOLDFAST_MUTANT", "")
+planted = "return 1;" not in compiled or bool(on) or (build / "always_fails").exists()
+if log := os.environ.get("HOLDFAST_MUTANT_LOG"):
+    numbers = [part.partition(")")[0] for part in compiled.split("take(")[1:]]
+    pathlib.Path(log).write_text("".join(f"{number} differs\\n" for number in numbers))
 if name == "source_hash":
     sys.exit(print("0123"))
 with open(build / "calls", "a") as calls:
@@ -60,9 +72,10 @@ class Project:
         for folder in ("lint", "mutants"):
             shutil.copytree(TOOLS / folder, root / "tools" / folder)
         self.write("storage/count.cc", "int count() {\n  return 1;\n}\n")
+        self.write("CMakeLists.txt", "")
         self.write("properties/agreement.h", '.name = "agreement"\n')
         self.write(self.mutant, HEADER + "First-seed: 7\n" + CHANGE)
-        for path, text in (("bin/cmake", "#!/bin/sh\n"), ("bin/ninja", NINJA),
+        for path, text in (("bin/cmake", CMAKE), ("bin/ninja", NINJA),
                            ("stand_in", f"#!{sys.executable}{STAND_IN}")):
             self.write(f"build/{path}", text).chmod(0o755)
         self.fail_at({7: "agreement"})
@@ -76,10 +89,10 @@ class Project:
     def fail_at(self, seeds):
         self.write("build/failing.json", json.dumps(seeds))
 
-    def run(self, *arguments, status=0):
+    def run(self, *arguments, status=0, script="mutants.py"):
         calls = self.write("build/calls", "")
         path = f"{self.root}/build/bin:{os.environ['PATH']}"
-        done = subprocess.run([sys.executable, "tools/mutants/mutants.py", *arguments],
+        done = subprocess.run([sys.executable, f"tools/mutants/{script}", *arguments],
                               cwd=self.root, capture_output=True, text=True,
                               env=os.environ | {"PROJECT": str(self.root), "PATH": path})
         assert done.returncode == status and "Traceback" not in done.stderr, done
@@ -169,33 +182,42 @@ def test_resume_follows_the_change_and_not_the_seed(project):
     assert project.seeds == [(9, 1)]
 
 
-def test_switched_mutants_are_built_once_until_a_source_or_a_change_differs(project):
+def test_switched_mutants_share_one_build_and_record_their_seeds(project):
     other = project.mutant.with_name("overcount.mutant")
     project.write(other, project.mutant.read_text().replace("return 2", "return 3"))
-    compiled = project.root / "build/compiled"
     assert "2 of 2 found" in project.run("--switched", "--find-only")
-    assert project.seeds == 4 * [(7, 1)]
-    assert all(f"return {n};" in compiled.read_text() for n in (1, 2, 3))
-    project.fail_at({9: "agreement"})
-    project.run("--switched", "--write")
-    project.run("--switched", "overcount")
-    assert compiled.read_text().count("int count()") == 1
-    project.write(other, other.read_text().replace("return 3", "return 4"))
-    project.run("--switched", "miscount")
-    project.write("storage/count.h", "int count();\n")
-    project.run("--switched", "miscount")
-    assert compiled.read_text().count("int count()") == 3
+    assert project.seeds == 3 * [(7, 1)]
+    assert all(f"return {n};" in (project.root / "build/compiled").read_text() for n in (1, 2, 3))
+    project.fail_at({2: "voting", 4: "agreement"})
+    project.run("--switched", "--write", "--jobs", "1")
+    assert all("First-seed: 4\n" in file.read_text() for file in (project.mutant, other))
+
+
+def test_a_switched_mutant_that_does_not_apply_stops_no_other(project):
+    project.write(project.mutant.with_name("old.mutant"), HEADER + CHANGE.replace("n 1", "n 5"))
+    output = project.run("--switched", "--find-only", status=1)
+    assert "old: 'return 5;' was found 0 times" in output and "1 of 2 found" in output
+
+
+def test_a_readers_bug_may_change_the_function_of_a_named_mutant(project):
+    project.write("build/reader/fresh.mutant", CHANGE.replace("return 2", "return 3"))
+    project.fail_at({3: "voting"})
+    output = project.run("--from", "build/reader", script="cost.py")
+    assert "fresh: voting at seed 3, after " in output and "1 of 1 found" in output
+    assert all(f"return {n};" in (project.root / "build/compiled").read_text() for n in (1, 2, 3))
 
 
 def test_a_seed_that_fails_with_all_switches_off_finds_no_mutant(project):
     project.write("build/always_fails", "")
-    assert "seed 7 fails with all mutants off" in project.run("--switched", "--find-only", status=1)
+    project.fail_at(dict.fromkeys(range(1, 99), "agreement"))
+    assert "seed 7 fails with all mutants off" in project.run("--switched", "--find-only", status=2)
 
 
-def test_a_mutant_with_a_test_has_no_seed(project):
+@pytest.mark.parametrize("flags", [[], ["--switched"]])
+def test_a_mutant_with_a_test_has_no_seed(project, flags):
     text = HEADER.replace("Caught-by: agreement", "Test: count_test Count.is_one") + CHANGE
     project.write(project.mutant, text)
-    assert "First-seed" not in project.run("--find-only", "--write")
+    assert "First-seed" not in project.run("--find-only", "--write", *flags)
     assert project.commands == 2 * ["--gtest_filter=Count.is_one"]
     assert project.mutant.read_text() == text
 
