@@ -123,6 +123,11 @@ class Node final : public Process, private ReplicaListener, private StateWatch {
   // See Coordinator::has_key().
   bool has_key(IdempotencyKey key) const { return coordinator_.has_key(key); }
 
+  // See Coordinator::writes_key_between().
+  bool writes_key_between(IdempotencyKey key, IdempotencyKey last) const {
+    return coordinator_.writes_key_between(key, last);
+  }
+
   // See CatchUp::fetched_bytes().
   std::uint64_t fetched_bytes() const { return catchup_.fetched_bytes(); }
 

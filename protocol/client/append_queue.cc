@@ -30,7 +30,7 @@ AppendQueue::AppendQueue(ClientOptions options, Duration patience, Random& rando
       random_(random),
       overload_(route_.options()) {}
 
-void AppendQueue::append(std::string entry, IdempotencyKey key, Done done, Instant now) {
+IdempotencyKey AppendQueue::append(std::string entry, IdempotencyKey key, Done done, Instant now) {
   const bool is_drawn = key == IdempotencyKey{};
   if (is_drawn) {
     if (drawn_.sequence == 0) drawn_.client = random_.draw(RandomStream::kBackoff);
@@ -48,6 +48,7 @@ void AppendQueue::append(std::string entry, IdempotencyKey key, Done done, Insta
                                 .deadline = now + patience_,
                                 .done = std::move(done),
                                 .last_sequence = last_sequence_});
+  return key;
 }
 
 void AppendQueue::append_again(

@@ -30,8 +30,8 @@ class AppendQueue {
   AppendQueue(ClientOptions options, Duration patience, Random& random);
 
   // Queues an append.  `done` receives the result and may itself call append().  Without `key`, the
-  // queue draws one.
-  void append(std::string entry, IdempotencyKey key, Done done, Instant now);
+  // queue draws one.  Returns the key.
+  IdempotencyKey append(std::string entry, IdempotencyKey key, Done done, Instant now);
 
   // Like append(), with `after` as in ClusterClient::append_again().  Requires: there is a key.
   void append_again(

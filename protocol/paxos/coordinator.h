@@ -143,6 +143,11 @@ class Coordinator {
     return keyed_.find(key) != nullptr || w_.replica.image().keys().find(key);
   }
 
+  // Returns true if an entry in flight has a key above `key`, and at most `last`.
+  bool writes_key_between(IdempotencyKey key, IdempotencyKey last) const {
+    return keyed_.has_between(key, last);
+  }
+
   // Truncates the log, which removes every position below `to`.  Call only from a fiber.
   WriteResult truncate(std::uint64_t term, Position to);
 

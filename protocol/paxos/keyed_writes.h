@@ -31,6 +31,15 @@ class KeyedWrites {
     return other == others_.end() ? nullptr : &other->second;
   }
 
+  // True if a write has a key above `key`, and at most `last`.
+  bool has_between(IdempotencyKey key, IdempotencyKey last) const {
+    if (!ascending_.empty() && key < ascending_.back().first &&
+        std::ranges::upper_bound(ascending_, key, {}, &Keyed::first)->first <= last)
+      return true;
+    const auto other = others_.upper_bound(key);
+    return other != others_.end() && other->first <= last;
+  }
+
   // Requires: no write has this key.
   void add(IdempotencyKey key, const Write& write) {
     if (ascending_.empty() || ascending_.back().first < key) {

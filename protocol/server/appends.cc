@@ -68,6 +68,13 @@ std::optional<Failed> refusal_of_order(const Node& node,
                   .text = "not appended, because a later entry of the stream is in the log already",
                   .position = node.members().gaps().position_of(keys.find(*later).value())};
   }
+  // This may be a late copy of an entry that its client has given up.  The later entry may still
+  // fail, so the refusal has no position, and a client that still waits sends this one again.
+  if (is_consecutive && node.writes_key_between(key, {key.client, order.last_sequence}) &&
+      !node.has_key(key)) {
+    return Failed{.kind = ErrorKind::kMissing,
+                  .text = "nothing written: a later entry of the stream is being written"};
+  }
   if (order.follows != IdempotencyKey{} && !node.has_key(order.follows) && !node.has_key(key)) {
     return Failed{.kind = ErrorKind::kMissing,
                   .text = "nothing written: the stream's entry before this one is not in the log"};
