@@ -22,6 +22,7 @@ void JudgeSet::add_judge(std::unique_ptr<Judge> judge) {
   if (&judge->info() == &kLists) lists_ = static_cast<Lists*>(judge.get());
   if (&judge->info() == &kBounded) bounded_ = static_cast<Bounded*>(judge.get());
   if (&judge->info() == &kTruthful) truthful_ = static_cast<Truthful*>(judge.get());
+  if (&judge->info() == &kExactlyOnce) exactly_once_ = static_cast<ExactlyOnce*>(judge.get());
   if (&judge->info() == &kOncePerKey) once_per_key_ = static_cast<OncePerKey*>(judge.get());
   if (&judge->info() == &kTimes) times_ = static_cast<Times*>(judge.get());
   if (&judge->info() == &kSettings) settings_ = static_cast<SettingsJudge*>(judge.get());

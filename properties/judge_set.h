@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "properties/catalog.h"
+#include "properties/clients/exactly_once.h"
 #include "properties/clients/once_per_key.h"
 #include "properties/clients/real_time_order.h"
 #include "properties/clients/reported.h"
@@ -71,6 +72,8 @@ class JudgeSet {
 
   Durability* durability() { return durability_; }
 
+  ExactlyOnce* exactly_once() { return exactly_once_; }
+
   OncePerKey* once_per_key() { return once_per_key_; }
 
   // Returns the judge for listeners, which are nodes that copy the log from another node without
@@ -123,6 +126,7 @@ class JudgeSet {
   std::vector<std::unique_ptr<Judge>> judges_;
   WholeLog* whole_log_ = nullptr;
   NoHoles* no_holes_ = nullptr;
+  ExactlyOnce* exactly_once_ = nullptr;
   OncePerKey* once_per_key_ = nullptr;
   Durability* durability_ = nullptr;
   Feeds* feeds_ = nullptr;

@@ -50,6 +50,16 @@ void ExactlyOnce::on_chosen(const Event& e, const Decision& decision) {
   check(e, decision.value.digest, *appended);
 }
 
+void ExactlyOnce::denied(std::uint64_t digest) {
+  const Appended& appended = appended_.at(digest);
+  if (appended.chosen == 0) return;
+  violated(facts().members().clients,
+           fmt::format("a repeat of append {:016x} fails, but the entry is at position {}{}",
+                       digest,
+                       appended.first.position.value,
+                       at_event(appended.first.seq)));
+}
+
 void ExactlyOnce::check(const Event& e, std::uint64_t digest, const Appended& appended) {
   if (appended.chosen + appended.failed <= appended.calls) [[likely]]
     return;

@@ -37,6 +37,10 @@ class ExactlyOnce : public Judge {
   void on_event(const Event& e) override;
   void on_chosen(const Event& e, const Decision& decision) override;
 
+  // Reports that a repeat with `after` has failed.  Such a failure speaks for the earlier attempts
+  // too, so the value with this digest must not be in the log.
+  void denied(std::uint64_t digest);
+
  private:
   struct Appended {
     bool is_truncation = false;

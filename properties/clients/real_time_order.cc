@@ -11,31 +11,30 @@ RealTimeOrder::RealTimeOrder(const JudgeContext& context)
             {EventKind::kAppendCalled,
              EventKind::kAppendReturned,
              EventKind::kTruncateCalled,
-             EventKind::kTruncateReturned},
+             EventKind::kTruncateReturned,
+             EventKind::kElectCalled,
+             EventKind::kElectReturned},
             context) {}
 
 void RealTimeOrder::on_event(const Event& e) {
-  if (e.kind == EventKind::kAppendCalled || e.kind == EventKind::kTruncateCalled) {
-    called(e);
-  } else {
-    returned(e);
-  }
+  const bool is_call = e.kind == EventKind::kAppendCalled || e.kind == EventKind::kTruncateCalled ||
+                       e.kind == EventKind::kElectCalled;
+  is_call ? called(e) : returned(e);
 }
 
 void RealTimeOrder::called(const Event& e) {
-  Call& call = calls_.at(e.word(0));
-  call = {.floor = acknowledged_, .number = ++numbers_[e.node.value], .again = false};
+  Call& call = calls_.at(e.word(0)) = {.floor = acknowledged_, .seq = e.seq};
   if (e.kind != EventKind::kAppendCalled) return;
-  // A call's `floor` is the highest position that was acknowledged before the call began.  If a
-  // value is appended again, the chosen entry may stem from the first call, so the first call's
-  // floor, which is the lowest, is kept.
-  const std::optional<Claim>* first = floors_.find(e.word(1));
-  if (first == nullptr) {
-    floors_.at(e.word(1)) = acknowledged_;
+  call.digest = e.word(1);
+  Appended& appended = appended_.at(call.digest);
+  appended.is_repeated = appended.first.digest != 0;
+  if (!appended.is_repeated) {
+    appended.first = call;
+    // The streams of machines have the highest numbers, which no client's stream reaches.
+    if (e.node != facts().members().clients) appended.stream = ~std::uint64_t{e.node.value};
   } else if (e.word(2) != 0 || e.word(3) != 0) {
-    // A repeated append with the same idempotency key gets the position of the first append.  So
-    // its position need only lie above what was acknowledged before the first call (`floor`).
-    call.floor = *first;
+    // A repeat with the same key gets the position of the first append.
+    call.floor = appended.first.floor;
     call.again = true;
   }
 }
@@ -46,17 +45,15 @@ void RealTimeOrder::returned(const Event& e) {
   if (found == nullptr) return;
   const Call call = *found;
   calls_.erase(result.op);
+  const bool is_of_machine = e.node != facts().members().clients;
+  if (call.digest != 0 && is_of_machine) appended_.at(call.digest).returned_seq = e.seq;
   if (result.outcome != Outcome::kOk) return;
-  const Position p = result.position;
-  if (call.floor && p <= call.floor->position) {
-    violated(e,
-             fmt::format("operation {} landed at position {}, but began after position {} was "
-                         "acknowledged{}",
-                         result.op,
-                         p.value,
-                         call.floor->position.value,
-                         at_event(call.floor->seq)));
+  if (e.kind == EventKind::kElectReturned) {
+    election_seq_ = std::max(election_seq_, call.seq);
+    return;
   }
+  const Position p = result.position;
+  check_floor(e, call, p);
   const Position frontier = facts().chosen().frontier();
   if (p >= frontier) {
     violated(e,
@@ -66,49 +63,62 @@ void RealTimeOrder::returned(const Event& e) {
                          p.value,
                          frontier.value));
   }
-  if (!call.again && e.node != facts().members().clients) check_node_order(e, call, p);
+  // on_chosen() has checked the order of a value that was appended only once.
+  const bool is_checked = call.digest != 0 && !appended_.at(call.digest).is_repeated;
+  if (is_of_machine && !call.again && !is_checked)
+    check_order(~std::uint64_t{e.node.value}, {call.seq, {p, e.seq}});
   if (!acknowledged_ || acknowledged_->position < p) acknowledged_ = Claim{p, e.seq};
-}
-
-void RealTimeOrder::check_node_order(const Event& e, const Call& call, Position p) {
-  std::optional<Latest>& latest = latest_[e.node.value];
-  if (latest && (latest->number < call.number) != (latest->position < p)) {
-    violated(
-        e,
-        fmt::format("call {} of this machine landed at position {}, its call {} was acknowledged "
-                    "at position {}{}",
-                    call.number,
-                    p.value,
-                    latest->number,
-                    latest->position.value,
-                    at_event(latest->seq)));
-  }
-  if (!latest || latest->position < p)
-    latest = Latest{.number = call.number, .position = p, .seq = e.seq};
-}
-
-void RealTimeOrder::streamed(std::span<const Position> positions) {
-  const auto later = std::is_sorted_until(positions.begin(), positions.end());
-  if (later == positions.end()) return;
-  violated(facts().members().clients,
-           fmt::format("a stream sent two entries; the first landed at position {}, and "
-                       "the second at position {}",
-                       (later - 1)->value,
-                       later->value));
 }
 
 void RealTimeOrder::on_chosen(const Event& e, const Decision& decision) {
   if (decision.value.type() != ValueType::kAppend) return;
-  const std::optional<Claim>* floor = floors_.find(decision.value.digest);
-  if (floor == nullptr || !*floor || decision.position > (*floor)->position) [[likely]]
+  Appended* const appended = appended_.find(decision.value.digest);
+  if (appended == nullptr) return;
+  check_floor(e, appended->first, decision.position);
+  if (appended->is_repeated || appended->chosen) return;
+  appended->chosen = {decision.position, e.seq};
+  if (appended->stream) check_order(*appended->stream, {appended->first.seq, *appended->chosen});
+  if (!appended->returned_seq || *appended->returned_seq > election_seq_) return;
+  violated(e,
+           fmt::format("the append that returned{} is chosen at position {}, although the election "
+                       "that began{} has settled its outcome",
+                       at_event(*appended->returned_seq),
+                       decision.position.value,
+                       at_event(election_seq_)));
+}
+
+void RealTimeOrder::add_to_stream(std::uint64_t digest, std::uint64_t stream) {
+  Appended& appended = appended_.at(digest);
+  appended.stream = stream;
+  if (appended.chosen) check_order(stream, {appended.first.seq, *appended.chosen});
+}
+
+void RealTimeOrder::check_floor(const Event& e, const Call& call, Position p) {
+  if (!call.floor || p > call.floor->position) [[likely]]
     return;
   violated(e,
-           fmt::format("append {:016x} is chosen at position {}, but began after position {} was "
+           fmt::format("a call{} landed at position {}, but began after position {} was "
                        "acknowledged{}",
-                       decision.value.digest,
-                       decision.position.value,
-                       (*floor)->position.value,
-                       at_event((*floor)->seq)));
+                       at_event(call.seq),
+                       p.value,
+                       call.floor->position.value,
+                       at_event(call.floor->seq)));
+}
+
+void RealTimeOrder::check_order(std::uint64_t stream, const Latest& call) {
+  std::optional<Latest>& latest = latest_.at(stream);
+  const bool is_highest = !latest || latest->place.position < call.place.position;
+  if (latest && latest->called_seq != call.called_seq &&
+      (latest->called_seq < call.called_seq) != is_highest) {
+    violated(facts().members().clients,
+             fmt::format("a call{} landed at position {}, and another call of the same machine or "
+                         "stream{} at position {}",
+                         at_event(call.called_seq),
+                         call.place.position.value,
+                         at_event(latest->called_seq),
+                         latest->place.position.value));
+  }
+  if (is_highest) latest = call;
 }
 
 }  // namespace holdfast::properties

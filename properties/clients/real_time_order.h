@@ -3,9 +3,7 @@
 // This judge checks that the order of entries in the log agrees with the order in which clients
 // called and completed their operations.
 
-#include <array>
 #include <optional>
-#include <span>
 
 #include "properties/facts/claim.h"
 #include "properties/facts/flat_map.h"
@@ -18,16 +16,16 @@ inline constexpr PropertyInfo kRealTimeOrder{
     .modality = Modality::kAlways,
     .order = Order::kTotal,
     .statement =
-        "an append that begins after another was acknowledged gets a higher position; a machine's "
-        "appends, and those that a stream sends once, land in the order of the calls; under one "
-        "coordinator no entry of a stream is overtaken; nothing is acknowledged above a position "
+        "an append that begins after another was acknowledged gets a higher position; the appends "
+        "of a machine or a stream land in the order of the calls, also if their outcome is "
+        "unknown; a new writer settles such an outcome; nothing is acknowledged above a position "
         "that is not chosen",
     .reference = "docs/internals/protocol.md 8.1, I15; Herlihy and Wing, Linearizability",
 };
 
-// This judge cannot fully check the order of an append whose outcome the client never found out.
-// It notes the highest position that was acknowledged before the first attempt to append the value,
-// and checks only that the value is chosen above that position.
+// An append is judged where it is chosen, so it does not matter what its client was told.  A value
+// that is appended again may be chosen for either call.  It then only has to lie above what was
+// acknowledged before the first call.
 class RealTimeOrder : public Judge {
  public:
   explicit RealTimeOrder(const JudgeContext& context);
@@ -35,38 +33,49 @@ class RealTimeOrder : public Judge {
   void on_event(const Event& e) override;
   void on_chosen(const Event& e, const Decision& decision) override;
 
-  // Reports the positions of the acknowledged appends of one client's stream, in the order of the
-  // calls.
-  void streamed(std::span<const Position> positions);
+  // Reports that the append with this digest belongs to `stream`, which is any number above 0.
+  // The appends of a member's own program form a stream without this call.
+  void add_to_stream(std::uint64_t digest, std::uint64_t stream);
 
  private:
-  // An append or truncate that is in progress, or whose value may still be chosen.
   struct Call {
     // The highest position that had been acknowledged when the call began, if there was one.
     std::optional<Claim> floor;
-    // The number of this call among the calls made on its node, counted from 1.
-    std::uint64_t number = 0;
+    // The event of the call.
+    std::uint64_t seq = 0;
+    // 0 unless the call is an append.
+    std::uint64_t digest = 0;
     // True for an append that repeats the value and idempotency key of an earlier append.
     bool again = false;
   };
 
-  // Among the acknowledged calls of one node, the call with the highest position.
+  struct Appended {
+    Call first;
+    bool is_repeated = false;
+    std::optional<std::uint64_t> stream;
+    // The event in which the call has returned, if a member's own program has made it.
+    std::optional<std::uint64_t> returned_seq;
+    // Where the value was chosen before any repeat.
+    std::optional<Claim> chosen;
+  };
+
+  // Of the calls of one stream, that with the highest position.
   struct Latest {
-    std::uint64_t number = 0;
-    Position position;
-    std::uint64_t seq = 0;
+    std::uint64_t called_seq = 0;
+    Claim place;
   };
 
   void called(const Event& e);
   void returned(const Event& e);
-  void check_node_order(const Event& e, const Call& call, Position p);
+  void check_floor(const Event& e, const Call& call, Position p);
+  void check_order(std::uint64_t stream, const Latest& call);
 
   std::optional<Claim> acknowledged_;
-  FlatMap<Call> calls_;  // Indexed by operation id.
-  // `Call::floor` of the first append of each value, by the value's digest.
-  FlatMap<std::optional<Claim>> floors_;
-  std::array<std::uint64_t, 256> numbers_{};         // The number of calls so far, by node id.
-  std::array<std::optional<Latest>, 256> latest_{};  // Indexed by node id.
+  // The event in which the latest of the successful elections was called.
+  std::uint64_t election_seq_ = 0;
+  FlatMap<Call> calls_;                    // Indexed by operation id.
+  FlatMap<Appended> appended_;             // Indexed by the value's digest.
+  FlatMap<std::optional<Latest>> latest_;  // Indexed by stream.
 };
 
 }  // namespace holdfast::properties

@@ -15,7 +15,7 @@ inline constexpr PropertyInfo kAccess{
     .name = "access",
     .statement =
         "a request whose client lacks the role or is revoked, or that is invalid, is refused with "
-        "the error that says so",
+        "the error that says so, and has no effect, even if its client never gets the answer",
     .reference = "docs/operate/access.md, Roles; docs/program/grpc.md, Failures",
 };
 
@@ -48,7 +48,7 @@ inline constexpr PropertyInfo kStored{
     .statement =
         "a start from a summary finds what a scan of all records finds; no position is in two "
         "records; deleted entries are not read; damage is an error, never a hole, and a scrub "
-        "finds it",
+        "and a check find it; a start refuses the directory of another cluster, log or member",
     .reference = "docs/internals/storage.md, Runs, notes and summaries",
 };
 

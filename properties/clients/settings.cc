@@ -17,7 +17,8 @@ SettingValues settings_of(const std::vector<ListedMember>& members, const Member
   const Retention& retention = list.retention;
   SettingValues values{SettingsJudge::roles(list.access.roles),
                        SettingsJudge::age_limit(retention.age_ms),
-                       SettingsJudge::size_limit(retention.bytes)};
+                       SettingsJudge::size_limit(retention.bytes),
+                       SettingsJudge::format(list.format)};
   for (const ListedMember& member : members)
     values.insert(SettingsJudge::member(member.id, member.address, member.client_address));
   for (const Retention::Hold& hold : retention.holds)
@@ -74,6 +75,14 @@ SettingValues::value_type SettingsJudge::hold(const std::string& name,
   return {"the hold " + name, from ? fmt::format("position {}", from->value) : ""};
 }
 
+SettingValues::value_type SettingsJudge::format(std::uint32_t number) {
+  return {"the format", number > kFormat4 ? std::to_string(number) : ""};
+}
+
+SettingValues::value_type SettingsJudge::no_change() {
+  return {"the change under way", ""};
+}
+
 void SettingsJudge::began(std::uint64_t op, Values wanted) {
   commands_[op] = {.wanted = std::move(wanted), .version_min = version_confirmed_};
 }
@@ -100,6 +109,7 @@ void SettingsJudge::read(std::uint64_t op, const Retention& retention, const Acc
     for (const auto& [name, value] : values)
       if (!name.starts_with(kMemberPrefix)) wanted.try_emplace(name);
   }
+  wanted.erase(format(0).first);
 }
 
 void SettingsJudge::restored(const MemberList& list) {
@@ -111,7 +121,7 @@ void SettingsJudge::check_success(std::uint64_t op) {
   const auto has = [&](const auto& entry) { return has_settings(entry.second, command.wanted); };
   const auto first = std::find_if(versions_.lower_bound(command.version_min), versions_.end(), has);
   if (first == versions_.end()) {
-    if (command.wanted.empty()) return;
+    if (command.wanted.empty() || command.wanted == Values{no_change()}) return;
     std::string text;
     for (const auto& [name, value] : command.wanted)
       text += (text.empty() ? " in which " : " and ") + setting_text(name, value);
@@ -135,6 +145,10 @@ void SettingsJudge::adopted(NodeId node, const MemberList& list) {
   if (!versions_.empty()) explain(node, versions_.rbegin()->second, values);
   if (!list.goal.empty() && list.goal != latest_.goal)
     explain(node, values, settings_of(list.goal, list));
+  const std::vector<ListedMember>& aim = list.goal.empty() ? list.members : list.goal;
+  if (!latest_.goal.empty() &&
+      !std::ranges::is_permutation(aim, latest_.goal, {}, &ListedMember::id, &ListedMember::id))
+    explain(node, {{no_change().first, "any"}}, {});
   versions_[list.version] = values;
   latest_ = list;
   std::erase_if(confirmed_, [&](const Retention::Hold& kept) {

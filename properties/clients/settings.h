@@ -21,9 +21,9 @@ inline constexpr PropertyInfo kSettings{
     .modality = Modality::kAlways,
     .order = Order::kTotal,
     .statement =
-        "members, addresses, limits and holds change only as a command has asked; a command that "
-        "succeeds has had its effect, one that is refused has none, and no truncation passes a "
-        "hold that was confirmed",
+        "members, addresses, limits, holds and the format change only as a command has asked; a "
+        "command that succeeds has had its effect, one that is refused has none, and no truncation "
+        "passes a hold that was confirmed",
     .reference = "docs/internals/default-run.md, The operator",
 };
 
@@ -48,6 +48,9 @@ class SettingsJudge : public Judge {
   static Values::value_type age_limit(std::uint64_t ms);
   static Values::value_type size_limit(std::uint64_t bytes);
   static Values::value_type hold(const std::string& name, std::optional<Position> from);
+  static Values::value_type format(std::uint32_t number);
+  // A command that may give up a change of the members asks for this.
+  static Values::value_type no_change();
 
   explicit SettingsJudge(const JudgeContext& context)
       : Judge(kSettings, {EventKind::kBegin}, context) {}

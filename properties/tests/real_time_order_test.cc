@@ -20,13 +20,15 @@ TEST(RealTimeOrder, ALaterAppendLandsBelow) {
   EXPECT_EQ(run.count("real_time_order"), 1u);
 }
 
-TEST(RealTimeOrder, AStreamKeepsItsOrder) {
+TEST(RealTimeOrder, AnAppendOfUnknownOutcomeIsOvertaken) {
   EventScript run;
-  RealTimeOrder& judge = *run.judge_set().real_time_order();
-  judge.streamed(std::array{Position{1}, Position{4}, Position{5}});
-  EXPECT_EQ(run.count("real_time_order"), 0u);
-  judge.streamed(std::array{Position{1}, Position{5}, Position{4}});
-  EXPECT_THAT(run.describe(), HasSubstr("at position 5, and the second at position 4"));
+  run.boot_all();
+  run.append_called(1, 1, entry(1));
+  run.append_returned(1, 1, Outcome::kUnknown);
+  run.append_called(1, 2, entry(2));
+  run.choose(0, entry(2));
+  run.choose(1, entry(1));
+  EXPECT_THAT(run.describe(), HasSubstr("another call of the same machine or stream"));
 }
 
 TEST(RealTimeOrder, AnUnacknowledgedAppendIsChosenBelow) {
@@ -87,9 +89,6 @@ TEST(RealTimeOrder, ANodesAppendsSwapPlaces) {
   run.append_called(1, 2, entry(2));
   run.choose(0, entry(2));
   run.choose(1, entry(1));
-  run.append_returned(1, 2, Outcome::kOk, 0);
-  EXPECT_CLEAN(run);
-  run.append_returned(1, 1, Outcome::kOk, 1);
   EXPECT_EQ(run.count("real_time_order"), 1u);
 }
 

@@ -207,6 +207,8 @@ std::optional<AuditFinding> audit_scrub(AuditedCopy& copy,
   copy.finish_compactions();
   const auto path = flip_used_bit(copy, key);
   if (!path) return std::nullopt;
+  if (mix(key, 8) % 4 == 0 && copy.passes_check())
+    return against_stored("`holdfast check` misses a flipped bit in " + *path);
   if (scrub_all(copy.store(), *restored.end))
     return against_stored("a scrub misses a flipped bit in " + *path);
   if (!AuditedCopy(copy.files().snapshot(), copy.directory()).open()) return std::nullopt;

@@ -26,6 +26,39 @@ std::string position_text(Position position) {
   return "position " + std::to_string(position.value);
 }
 
+std::optional<std::string> never_locked(const std::string&) {
+  return std::nullopt;
+}
+
+// Runs `holdfast check` and `holdfast rescue read` on a copy of a directory.
+struct ReadDirectory {
+  ReadDirectory(const sim::FileSystemImage& files, const std::string& directory) {
+    copy.restore(files);
+    seen = storage::inspect(env, directory, never_locked);
+    const auto opened = storage::SurvivorDirectory::open(env, directory, never_locked);
+    survivor = opened.map([](const auto& each) { return each->survivor(); });
+    while (survivor) {
+      auto record = (*opened)->next();
+      if (!record) survivor = tl::unexpected(record.error());
+      if (!record || !*record) break;
+      records.push_back(std::move(**record));
+    }
+  }
+
+  sim::FileSystem copy{sim::DirectoryModel::kStrictPosix};
+  sim::DiskFaultCounts no_faults;
+  sim::SimFiles port{copy, 0, no_faults};
+  const sim::RunningFiles running{port};
+  storage::FileEnv env{port};
+  storage::Inspection seen;
+  StoreResult<storage::Survivor> survivor;
+  std::vector<Action> records;
+};
+
+std::string disk_text(NodeId machine) {
+  return "the disk of node " + std::to_string(int{machine.value});
+}
+
 std::string compare(const storage::Inspection& seen,
                     const storage::Survivor& survivor,
                     const std::vector<Action>& records) {
@@ -42,6 +75,16 @@ std::string compare(const storage::Inspection& seen,
       std::cmp_equal(seen.unlearned, std::ranges::count_if(records, is_open)) &&
       survivor.begin.position + positions == std::max(after, survivor.begin.position);
   return agrees ? "" : "`holdfast check` and `holdfast rescue read` find different contents";
+}
+
+// A merge must refuse a second copy of a directory, and a directory of another cluster or log.
+std::string check_refusals(std::vector<storage::Survivor> survivors) {
+  storage::Survivor& other = survivors.emplace_back(storage::Survivor(survivors.front()));
+  if (other.end && !other.is_damaged && !refuse_to_merge(survivors))
+    return "it merges two copies of one directory";
+  other.end.reset();
+  ++(survivors.size() % 2 == 0 ? other.metadata.cluster : other.metadata.log);
+  return refuse_to_merge(survivors) ? "" : "it merges a directory of another log";
 }
 
 // A rescue merges the surviving disks into one log.  It must keep the retention settings of the
@@ -82,13 +125,15 @@ void Rescuer::add(NodeId machine, const storage::MemoryImage& image) {
 void Rescuer::add_damaged(NodeId machine,
                           const sim::FileSystemImage& files,
                           const std::string& directory) {
-  sim::FileSystem copy(sim::DirectoryModel::kStrictPosix);
-  copy.restore(files);
-  if (!copy.exists(directory)) return;
-  sim::DiskFaultCounts no_faults;
-  sim::SimFiles port(copy, 0, no_faults);
-  storage::FileEnv env(port);
-  const auto salvage = storage::Salvage::open(env, directory).value();
+  ReadDirectory read(files, directory);
+  if (!read.copy.exists(directory)) return;
+  if (!read.survivor && read.seen.metadata && exit_code(read.seen) == 0)
+    unreadable_ =
+        "`holdfast check` passes " + disk_text(machine) + ": " + read.survivor.error().text;
+  // An operator needs --damaged only if the plain command refuses, so both must be right.
+  if (read.survivor && read.records.size() % 2 == 0)
+    return add(machine, {*read.survivor, std::move(read.records)});
+  const auto salvage = storage::Salvage::open(read.env, directory).value();
   Disk disk{.survivor = storage::survey_damaged(*salvage, "").value().survivor, .records = {}};
   // If damage has destroyed the metadata, it is made up here.  In production, the file `identity`
   // would say to which log and member the disk belongs.
@@ -105,34 +150,21 @@ void Rescuer::add_damaged(NodeId machine,
   const auto records = salvage->records();
   while (auto record = records->next().value())
     disk.records.push_back(std::move(*record));
+  if (read.copy.snapshot().files != files.files) unreadable_ = "it changes " + disk_text(machine);
   add(machine, std::move(disk));
 }
 
 void Rescuer::add(NodeId machine, const sim::FileSystemImage& files, const std::string& directory) {
-  sim::FileSystem copy(sim::DirectoryModel::kStrictPosix);
-  copy.restore(files);
-  sim::DiskFaultCounts no_faults;
-  sim::SimFiles port(copy, 0, no_faults);
-  const sim::RunningFiles running(port);
-  storage::FileEnv env(port);
-  const auto unlocked = [](const std::string&) { return std::optional<std::string>(); };
-  const auto refuse = [&](const std::string& why) {
-    unreadable_ =
-        "the disk of node " + std::to_string(int{machine.value}) + " is intact, but " + why;
-  };
-  const auto opened = storage::SurvivorDirectory::open(env, directory, unlocked);
-  if (!opened && opened.error().kind == StoreError::Kind::kForeign) return;
-  if (!opened) return refuse(opened.error().text);
-  Disk disk{.survivor = (*opened)->survivor(), .records = {}};
-  while (true) {
-    auto record = (*opened)->next();
-    if (!record) return refuse(record.error().text);
-    if (!*record) break;
-    disk.records.push_back(std::move(**record));
-  }
-  const std::string difference =
-      compare(storage::inspect(env, directory, unlocked), disk.survivor, disk.records);
-  difference.empty() ? add(machine, std::move(disk)) : refuse(difference);
+  ReadDirectory read(files, directory);
+  if (read.copy.snapshot().files != files.files) unreadable_ = "it changes " + disk_text(machine);
+  const bool is_empty = !read.seen.metadata || read.seen.metadata->cluster == 0;
+  if (is_empty && !read.survivor && read.survivor.error().kind == StoreError::Kind::kForeign &&
+      (read.copy.exists(directory + "/CURRENT") || exit_code(read.seen) != 0))
+    return;
+  const std::string wrong =
+      read.survivor ? compare(read.seen, *read.survivor, read.records) : read.survivor.error().text;
+  if (wrong.empty()) return add(machine, {*read.survivor, std::move(read.records)});
+  unreadable_ = disk_text(machine) + " is intact, but " + wrong;
 }
 
 void Rescuer::add(NodeId machine, Disk disk) {
@@ -183,7 +215,8 @@ RescueCheck Rescuer::merge() const {
                     .has_lost = lost.has_value()};
   if (check.wrong.empty()) check.wrong = check_certain(rescue, merged);
   if (check.wrong.empty()) check.wrong = check_retention(survivors, *backup.range.retention);
-  if (check.wrong.empty() && lost && (check.has_quorum || check.is_complete))
+  if (check.wrong.empty()) check.wrong = check_refusals(survivors);
+  if (check.wrong.empty() && lost && !has_older_copy_ && (check.has_quorum || check.is_complete))
     check.wrong = "it says that nothing is missing, but lacks the value of " + position_text(*lost);
   // The disk of a recovering member may not record yet where the log begins.  If no disk does, the
   // merged log begins at 0, and a restore would fill the billions of positions below the simulated

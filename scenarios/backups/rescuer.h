@@ -40,14 +40,15 @@ class Rescuer {
         founder_(std::move(founder)),
         first_(first) {}
 
-  // These two add a disk, unless it is empty.  The second reads the LevelDB files in `directory`,
-  // and also compares them with what `holdfast check` reports.  Requires: no fault has damaged the
-  // disk or replaced it by an older copy.
+  // These add a disk, unless it is empty.  The last two also run `holdfast check` on the LevelDB
+  // files in `directory`.  Only add_damaged() takes damaged files, and adds what the salvage reader
+  // finds in them.
   void add(NodeId machine, const storage::MemoryImage& image);
   void add(NodeId machine, const sim::FileSystemImage& files, const std::string& directory);
-
-  // Adds what the salvage reader finds in `directory`.
   void add_damaged(NodeId machine, const sim::FileSystemImage& files, const std::string& directory);
+
+  // Call if a disk may be an older copy.  The rescue may then miss entries without knowing it.
+  void allow_older_copy() { has_older_copy_ = true; }
 
   RescueCheck merge() const;
 
@@ -70,6 +71,7 @@ class Rescuer {
   std::vector<Disk> disks_;
   // Why a disk could not be read, or "".
   std::string unreadable_;
+  bool has_older_copy_ = false;
 };
 
 }  // namespace holdfast::scenarios

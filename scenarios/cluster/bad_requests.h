@@ -10,6 +10,10 @@
 
 namespace holdfast::scenarios {
 
+// True if the client of `request` may not make it, under the roles and revocations of `list`.
+// Until the log has roles, those of the members' files apply.  `list` may be null.
+bool is_forbidden(const MemberListPtr& list, const protocol_client::Request& request);
+
 // Sends the request that `which` picks to the machine `at`, natively or by gRPC, and shows a wrong
 // answer to the judge `access`.  Blocks the calling fiber.  Returns "" for the right error, and
 // otherwise describes the answer; that includes temporary errors, which the judge does not see.

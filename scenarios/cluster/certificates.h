@@ -12,8 +12,8 @@
 
 namespace holdfast::scenarios {
 
-// kContractor may append until the operator takes that role away, or revokes its key.  kVisitor has
-// no role, and the operator revokes and admits its key at the end of a run.
+// kContractor may read and append until the operator takes these roles away, or revokes its key.
+// kVisitor has no role, and the operator revokes and admits its key at the end of a run.
 enum class Certificate : std::uint8_t {
   kOperator,
   kMember,
@@ -38,8 +38,8 @@ inline protocol_client::Roles roles_of_certificates(bool is_contractor_revoked) 
   roles.grant(protocol_client::Role::kRead, peer_of(Certificate::kReader).name);
   roles.grant(protocol_client::Role::kAppend, peer_of(Certificate::kWriter).name);
   roles.grant(protocol_client::Role::kTruncate, peer_of(Certificate::kCleaner).name);
-  if (!is_contractor_revoked)
-    roles.grant(protocol_client::Role::kAppend, peer_of(Certificate::kContractor).name);
+  for (const auto role : {protocol_client::Role::kRead, protocol_client::Role::kAppend})
+    if (!is_contractor_revoked) roles.grant(role, peer_of(Certificate::kContractor).name);
   return roles;
 }
 

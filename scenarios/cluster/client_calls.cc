@@ -1,7 +1,6 @@
 #include "scenarios/cluster/client_calls.h"
 
 #include <algorithm>
-#include <vector>
 
 #include "scenarios/cluster/client_events.h"
 
@@ -96,13 +95,9 @@ void ClientCalls::returned(const Append& append,
                  {append.op, word(outcome), result ? result->value : 0});
 }
 
-void ClientCalls::streamed(const std::map<IdempotencyKey, Position>& positions) {
-  // The check of order leaves out the appends that another client has repeated.  Idempotency keys
-  // rise with each append, so the map lists them in the order of the calls.
-  std::vector<Position> in_order;
-  for (const auto& [key, position] : positions)
-    if (!repeated_.contains(key)) in_order.push_back(position);
-  if (auto* const judge = host_.judges.real_time_order()) judge->streamed(in_order);
+void ClientCalls::add_to_stream(const Append& append, std::uint64_t stream) {
+  if (auto* const judge = host_.judges.real_time_order())
+    judge->add_to_stream(Value::append(append.bytes, append.key).digest(), stream);
 }
 
 std::optional<Ballot> ClientCalls::term() const {
@@ -115,7 +110,7 @@ std::optional<Ballot> ClientCalls::term() const {
 // Reports a stream whose entry is missing from the log although later ones are in it.  That is
 // acceptable only if the coordinator has changed, or if another client has repeated one of the
 // stream's appends.  A request that was merely refused is no excuse.
-void ClientCalls::check_not_overtaken(std::span<const Notebook::Attempt> stream,
+void ClientCalls::check_not_overtaken(std::span<const Append> stream,
                                       std::optional<Ballot> first_term,
                                       const protocol_client::Failed& failed) {
   const auto is_repeated = [this](const auto& entry) { return repeated_.contains(entry.key); };

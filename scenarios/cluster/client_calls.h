@@ -118,15 +118,15 @@ class ClientCalls {
   // Notes that an append with this key is sent without `after`.
   void leave_unprotected(const IdempotencyKey& key);
 
-  // Shows the judges the positions of the entries that were acknowledged to one stream.
-  void streamed(const std::map<IdempotencyKey, Position>& positions);
+  // Tells the judges that `append` must keep its order among the others with the same `stream`.
+  void add_to_stream(const Append& append, std::uint64_t stream);
 
   // Returns the highest ballot with which a member coordinates now.
   std::optional<Ballot> term() const;
 
   // Checks that an entry of `stream` was allowed to fail with `failed`.  `first_term` is what
   // term() returned when the stream began.
-  void check_not_overtaken(std::span<const Notebook::Attempt> stream,
+  void check_not_overtaken(std::span<const Append> stream,
                            std::optional<Ballot> first_term,
                            const protocol_client::Failed& failed);
 

@@ -38,6 +38,8 @@ constexpr std::uint64_t kForwardingParts = 3;
 constexpr std::uint64_t kUnentitledParts = 16;
 // The key of one append in this many is also used for other bytes.
 constexpr std::uint64_t kReusedKeyParts = 8;
+// A stream that pauses between its calls does so this many times on average.
+constexpr std::uint64_t kStreamPauses = 2;
 
 }  // namespace
 
@@ -179,6 +181,9 @@ bool ClientPool::append_by(SimClient& client,
   const auto result = after ? client.append_again(*entry.bytes, calls_.timeout(), entry.key, after)
                             : client.append(*entry.bytes, calls_.timeout(), entry.key);
   calls_.returned(append, result);
+  auto* const judge = calls_.host().judges.exactly_once();
+  if (judge != nullptr && after && outcome_of(result) == Outcome::kFailed)
+    judge->denied(Value::append(entry.bytes, entry.key).digest());
   return result.has_value();
 }
 
@@ -202,6 +207,12 @@ void ClientPool::append_other_bytes(NodeId first, IdempotencyKey key) {
 void ClientPool::append_until_revoked(NodeId first) {
   SimClient client = calls_.connect(first, Certificate::kContractor, forwards());
   append_by(client, calls_.new_entry());
+  // This read waits at its machine, mostly until the client is shut out.
+  spawn(1, [=, this] {
+    SimClient reader = calls_.connect(first, Certificate::kContractor);
+    const Position from = calls_.acknowledged() + 2 + calls_.below(4);
+    maybe(reader.follow(first, from, calls_.timeout()).has_value());
+  });
   const bool is_in_log = calls_.below(3) != 0
                              ? operator_.revoke_in_log()
                              : operator_.set_revoked(Certificate::kContractor, true);
@@ -267,22 +278,33 @@ void ClientPool::stream(NodeId first, std::uint32_t count, std::optional<std::si
   StreamDialer dialer(machine_, Certificate::kWriter);
   const protocol_client::ClientOptions options = calls_.options_for(first, forwards());
   protocol_client::AppendQueue queue(options, calls_.timeout(), ports_.random);
-  // The entries are made first, so that their keys are consecutive.
+  // Half of the streams let the queue draw the keys, and call with pauses, so that an append can
+  // time out while later ones go on.  The other entries are made first, to get consecutive keys.
+  const bool draws_keys = calls_.below(2) == 0;
   std::vector<Notebook::Attempt> entries(count);
   std::ranges::generate(entries, [&] { return calls_.new_entry(bytes); });
-  std::map<IdempotencyKey, Position> positions;
+  std::vector<ClientCalls::Append> appends;
   const std::optional<Ballot> term = calls_.term();
-  for (const Notebook::Attempt& entry : entries) {
-    const ClientCalls::Append append = calls_.called(entry);
-    const auto done = [&, append](const auto& result) {
-      calls_.returned(append, result);
-      if (result) positions[append.key] = *result;
-      if (!result) calls_.check_not_overtaken(entries, term, result.error());
+  Instant next_call = loop_.now();
+  const auto call = [&] {
+    const auto done = [&, i = appends.size()](const auto& result) {
+      calls_.returned(appends[i], result);
+      if (!result) calls_.check_not_overtaken(appends, term, result.error());
     };
-    queue.append(*append.bytes, append.key, done, loop_.now());
-  }
+    Notebook::Attempt& entry = entries[appends.size()];
+    entry.key =
+        queue.append(*entry.bytes, draws_keys ? IdempotencyKey{} : entry.key, done, loop_.now());
+    appends.push_back(calls_.called(entry));
+    calls_.add_to_stream(appends.back(), appends.front().op);
+    if (draws_keys && !is_closed_ && calls_.below(count) < kStreamPauses)
+      next_call = loop_.now() + calls_.timeout() / (std::int64_t{1} << calls_.below(4));
+    if (appends.size() == count) next_call = Instant::never();
+  };
+  const auto wake_at = [&] { return std::min(queue.wake_at(loop_.now()), next_call); };
   std::unique_ptr<StreamChannel> channel;
-  for (; queue.outstanding() > 0; queue.expire(loop_.now())) {
+  for (; appends.size() < count || queue.outstanding() > 0; queue.expire(loop_.now())) {
+    while (next_call <= loop_.now())
+      call();
     queue.check_state();
     if (queue.is_due_to_connect(loop_.now())) {
       const auto to = queue.route().target();
@@ -294,12 +316,12 @@ void ClientPool::stream(NodeId first, std::uint32_t count, std::optional<std::si
     }
     if (!queue.is_connected()) {
       channel = nullptr;
-      scheduler_.sleep_until(queue.wake_at(loop_.now()));
+      scheduler_.sleep_until(wake_at());
       continue;
     }
     while (const auto frame = queue.next_frame(loop_.now()))
       maybe(channel->send_frame(*frame, Instant::never()).empty());
-    if (!channel->await_readable(queue.wake_at(loop_.now()))) {
+    if (!channel->await_readable(wake_at())) {
       queue.on_heard(channel->heard_at());
       queue.abandon_if_unresponsive(loop_.now());
     } else if (Frame frame; channel->receive_frame(frame, loop_.now()).empty()) {
@@ -308,7 +330,6 @@ void ClientPool::stream(NodeId first, std::uint32_t count, std::optional<std::si
       queue.disconnect({.kind = ErrorKind::kBroken, .text = "the connection ended"}, loop_.now());
     }
   }
-  calls_.streamed(positions);
 }
 
 void ClientPool::truncate(NodeId first, std::uint32_t keep) {

@@ -8,9 +8,11 @@
 
 #include "protocol/client/codec.h"
 #include "protocol/client/health.h"
+#include "protocol/client/request_traits.h"
 #include "protocol/client/survey.h"
 #include "protocol/server/follow_members.h"
 
+#include "scenarios/cluster/bad_requests.h"
 #include "scenarios/cluster/client_pool.h"
 #include "scenarios/cluster/link_watch.h"
 #include "scenarios/cluster/sim_server.h"
@@ -85,6 +87,29 @@ bool survives_encoding(protocol_client::Response response) {
     return true;
   };
   return std::visit(survives, response.body);
+}
+
+// Judges a refusal at the machine, because its client may never get the answer.  A read must also
+// be allowed when it is answered.
+SimServer::Host::Answered refusal_check(properties::JudgeSet& judges,
+                                        const Node& node,
+                                        const protocol_client::Request& request) {
+  using enum protocol_client::ErrorKind;
+  const bool was_forbidden = is_forbidden(node.members().list(), request);
+  const bool reads = traits_of(request).effect == protocol_client::RequestTraits::Effect::kNone;
+  return [=, &judges, &node, before = node.listener().upstreams()](
+             const protocol_client::Response& response) {
+    const auto* const failed = std::get_if<protocol_client::Failed>(&response.body);
+    const auto* const reset = std::get_if<protocol_client::ResetUpstreamsRequest>(&request.body);
+    const NodeId id = node.options().self;
+    if (failed != nullptr
+            ? was_forbidden && failed->kind != kNotAllowed && failed->kind != kNotReady
+            : was_forbidden || (reads && is_forbidden(node.members().list(), request)))
+      judges.object(properties::kAccess, id, "this machine serves " + request.peer->name);
+    if (failed != nullptr && reset != nullptr && reset->upstreams != before &&
+        reset->upstreams == node.listener().upstreams())
+      judges.object(properties::kSettings, id, "this machine uses upstreams that it has refused");
+  };
 }
 
 }  // namespace
@@ -447,6 +472,13 @@ std::unique_ptr<SimServer> ClusterClients::make_server(SimServerPorts& ports,
   if (file_of(id) != MemberFile::kWithoutRoles) roles = roles_of_certificates(false);
   lacks_roles_.erase(id);
   if (!roles) lacks_roles_.insert(id);
+  const auto asked = [this, &node](const protocol_client::Request& request) {
+    return [check = refusal_check(judge_set_, node, request),
+            observed = observe(node, request)](const protocol_client::Response& response) {
+      check(response);
+      observed(response);
+    };
+  };
   using protocol_link::Program;
   const bool runs_service = host_.options.clients.has_class != 0 && !lacks_service(id);
   return std::make_unique<SimServer>(
@@ -462,7 +494,7 @@ std::unique_ptr<SimServer> ClusterClients::make_server(SimServerPorts& ports,
                       .finds_name_of = finds_name_of,
                       .end_process = [this, id] { world_.end_process(id); },
                       .wall_ms = [this, id] { return wall_ms(id); },
-                      .asked = std::bind_front(&ClusterClients::observe, this, std::cref(node)),
+                      .asked = asked,
                       .tuning = tuning(),
                       .delivered = std::move(delivered),
                       .is_mute = [this, id] { return is_mute(id); },
@@ -475,7 +507,8 @@ SimServer::Host::Answered ClusterClients::observe(const Node& node,
                                                   const protocol_client::Request& request) {
   properties::Times* const times = judge_set_.times();
   if (times == nullptr) return [](const protocol_client::Response&) {};
-  tell_of_request(*times, host_.notebook.gaps(), request);
+  if (!is_forbidden(node.members().list(), request))
+    tell_of_request(*times, host_.notebook.gaps(), request);
   if (const auto* const find = std::get_if<protocol_client::FindRequest>(&request.body)) {
     const Position end = node.image().first_missing(Position{});
     return

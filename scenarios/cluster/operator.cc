@@ -110,6 +110,7 @@ bool Operator::change(const std::string& text, Request request, Values wanted) {
   request.two = has_choices && (is_careful || calls_.below(2) == 0);
   request.instead = has_choices && request.purpose == Request::Purpose::kChange &&
                     (is_careful || calls_.below(4) == 0);
+  if (request.instead) wanted.insert(SettingsJudge::no_change());
   const protocol_client::ChangeControl control = change_control();
   return command(text + (request.two ? " --two" : "") + (request.instead ? " --instead" : ""),
                  calls_.any_machine(),
@@ -122,10 +123,13 @@ bool Operator::change(const std::string& text, Request request, Values wanted) {
 
 void Operator::cancel() {
   const Request request{.purpose = Request::Purpose::kCancel};
-  if (calls_.below(2) != 0) return maybe(change("member cancel", request, {}));
+  const Values wanted{SettingsJudge::no_change()};
+  if (calls_.below(2) != 0) return maybe(change("member cancel", request, wanted));
   const NodeId at = calls_.any_machine();
-  using protocol_client::ListOfMembers;
-  maybe(rpc_.ask<ListOfMembers>("ChangeMembers", at, Certificate::kOperator, request).has_value());
+  command("member cancel", at, wanted, [&](ClusterClient&, std::uint64_t) {
+    using protocol_client::ListOfMembers;
+    return rpc_.ask<ListOfMembers>("ChangeMembers", at, Certificate::kOperator, request);
+  });
 }
 
 // Sets a hold, which keeps the positions from `from` on from being truncated, or releases it if
@@ -158,7 +162,7 @@ bool Operator::change_limits(const std::string& text,
 bool Operator::finish_upgrade() {
   if (has_finished_ || calls_.host().options.first_format == kNewestFormat) return true;
   const Request request{.purpose = Request::Purpose::kFinishUpgrade, .format = kNewestFormat};
-  if (!change("upgrade --finish", request, {})) return false;
+  if (!change("upgrade --finish", request, {SettingsJudge::format(kNewestFormat)})) return false;
   return has_finished_ = true;
 }
 

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <map>
 #include <vector>
 
 #include "protocol/env/lowered_limits.h"
@@ -62,11 +61,14 @@ bool RpcClient::append(NodeId at) {
   Notebook::Attempt entry = calls_.new_entry();
   if (calls_.below(2) == 0) entry.key = {};
   const ClientCalls::Append append = calls_.called(entry);
-  const auto written = ask<protocol_client::Written>(
+  auto written = ask<protocol_client::Written>(
       "Append",
       at,
       Certificate::kWriter,
       protocol_client::AppendRequest{entry.bytes, entry.key, append.after});
+  // If the only attempt is too old, and gets a position for the next one, nothing was written.
+  if (!written && written.error().is_too_old && written.error().position)
+    written.error().kind = ErrorKind::kDeadline;
   calls_.returned(append, written.map(&protocol_client::Written::position));
   return written.has_value();
 }
@@ -84,6 +86,7 @@ bool RpcClient::stream(NodeId at, std::uint32_t count, std::optional<std::size_t
     for (auto left = calls_.below(batch_max + 1); left > 0 && appends.size() < count; --left) {
       appends.push_back(calls_.called(calls_.new_entry(bytes)));
       calls_.leave_unprotected(appends.back().key);
+      calls_.add_to_stream(appends.back(), appends.front().op);
       request.entries.push_back({appends.back().bytes, appends.back().key});
     }
   }
@@ -101,13 +104,9 @@ bool RpcClient::stream(NodeId at, std::uint32_t count, std::optional<std::size_t
   if (!failed && exchange->results.size() != requests.size())
     calls_.object(properties::kReports, "AppendStream succeeds without a response to each request");
   results.resize(appends.size(), tl::unexpected(failed.value_or(*failure_of({}))));
-  std::map<IdempotencyKey, Position> positions;
-  for (std::size_t i = 0; i < appends.size(); ++i) {
+  for (std::size_t i = 0; i < appends.size(); ++i)
     calls_.returned(appends[i], results[i]);
-    if (results[i]) positions[appends[i].key] = *results[i];
-  }
-  calls_.streamed(positions);
-  return !failed && positions.size() == appends.size();
+  return !failed && std::ranges::all_of(results, [](const auto& one) { return one.has_value(); });
 }
 
 bool RpcClient::truncate(NodeId at, std::uint32_t keep) {

@@ -35,6 +35,10 @@ class SecondProcess final : Network, Disk, Random, Tracer {
   SentFrames run_for(Duration time);
   bool votes() const;
 
+  const Node& node() const { return node_; }
+
+  const storage::MemoryImage& disk() const { return disk_; }
+
  private:
   void send(NodeId to, Frame frame) override { sent_.emplace_back(to, std::move(frame)); }
 

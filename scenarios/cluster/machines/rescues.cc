@@ -7,12 +7,37 @@
 #include "storage/repair/replacement.h"
 
 #include "properties/rules/backups.h"
+#include "scenarios/cluster/copies/running_copy.h"
 
 namespace holdfast::scenarios {
 namespace {
 
 std::string rescue_command(sim::NodeSet machines) {
   return "holdfast rescue of the disks of the nodes " + sim::to_string(machines);
+}
+
+// Starts a copy of the directory of `node` with the file of another cluster, log or member. Returns
+// true if that process refuses the directory, and neither writes nor sends anything.
+bool is_refused_to_others(const Node& node, std::uint64_t key) {
+  const Metadata& metadata = node.image().metadata();
+  if (metadata.status == Status::kEmpty) return true;
+  NodeOptions options = node.options();
+  const NodeId founder = options.membership.founders().members.front();
+  if (key % 3 == 0 && founder != options.self) {
+    options.self = founder;
+    options.newcomer = false;
+  } else {
+    ++(key % 2 == 0 ? options.cluster : options.log);
+  }
+  storage::MemoryImage image;
+  if (storage::MemoryStore store(image); store.open())
+    HOLDFAST_CHECK(
+        store.write({.metadata = metadata, .actions = {}, .count = metadata.count}).has_value());
+  StackPool stacks;
+  SecondProcess other(options, image, key, stacks);
+  return other.run_alone().empty() && other.node().failure() &&
+         other.node().failure()->kind == StoreError::Kind::kForeign &&
+         other.disk().metadata() == image.metadata();
 }
 
 }  // namespace
@@ -25,7 +50,8 @@ RescueCheck Rescues::rescue(sim::NodeSet machines) const {
   Rescuer rescuer = make_rescuer_();
   const std::string directory = Machines::kLogDirectory;
   for (const NodeId id : context_.machines.members_among(machines)) {
-    if (!is_sound(id)) continue;
+    if (damage_.may_have_rotted(id)) continue;
+    if (!is_sound(id)) rescuer.allow_older_copy();
     const sim::SimDisk& disk = context_.world.disk(id);
     if (context_.options.store == StoreKind::kMemory) {
       rescuer.add(id, context_.machines.image(id));
@@ -52,6 +78,10 @@ void Rescues::perform(const Operation& operation,
   record(command, check.has_merged ? Outcome::kOk : Outcome::kFailed);
   if (!check.wrong.empty())
     context_.judges.object(properties::kBackups, operation.node, command + ": " + check.wrong);
+  const Node* const node = context_.machines.node(operation.node);
+  if (node != nullptr && node->is_ready() && !is_refused_to_others(*node, operation.arg))
+    context_.judges.object(
+        properties::kStored, operation.node, "another machine uses its directory");
 }
 
 void Rescues::salvage(NodeId id) const {

@@ -25,7 +25,7 @@ class Rescues {
         damage_(damage),
         make_rescuer_(std::move(make_rescuer)) {}
 
-  // Leaves out disks that a fault beyond the promises may have damaged or replaced.
+  // Leaves out disks that a fault beyond the promises may have damaged.
   RescueCheck rescue(sim::NodeSet machines) const;
 
   // Performs an operation of the kind kRescue.  `record` gets the command and its outcome, before

@@ -101,6 +101,8 @@ void ServiceOperator::finish(ClientCalls& calls) const {
   scenarios::SimClient client =
       calls.connect(calls.any_machine(), scenarios::Certificate::kOperator);
   const std::uint64_t command = calls.asked("holdfast upgrade --finish");
+  if (auto* const judge = calls.host().judges.settings())
+    judge->began(command, {properties::SettingsJudge::format(kNewestFormat)});
   const Change change{.purpose = Change::Purpose::kFinishUpgrade, .format = kNewestFormat};
   const protocol_client::ChangeControl control{.timeout = calls.timeout(),
                                                .poll_interval = calls.timeout() / 20,
