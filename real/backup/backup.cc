@@ -406,15 +406,11 @@ StoreResult<void> restore(const std::string& file,
     return failed(StoreError::Kind::kForeign, config.file + ": [[members]] lacks this machine");
   const auto directory = DataDirectory::take(founder);
   if (!directory) return tl::unexpected(directory.error());
-  const auto store = make_store(*directory, founder);
-  const auto restored = store->open();
-  if (!restored) return tl::unexpected(restored.error());
-  if (restored->metadata.status != Status::kEmpty || restored->end) {
-    return failed(
-        StoreError::Kind::kForeign,
-        directory->path() + ": already holds a log; restore into a directory that does not exist");
-  }
-  return directory->fill([&] { return fill_store(**reader, *head, founder, *store, at); }, cleanup);
+  const auto store = open_unused(
+      *directory, founder, "already holds a log; restore into a directory that does not exist");
+  if (!store) return tl::unexpected(store.error());
+  return directory->fill([&] { return fill_store(**reader, *head, founder, **store, at); },
+                         cleanup);
 }
 
 }  // namespace holdfast::real

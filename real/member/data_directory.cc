@@ -38,7 +38,9 @@
 #include "real/wire/monotonic.h"
 #include "real/wire/system_text.h"
 #include "real/wire/whole_file.h"
+#include "storage/files/file_env.h"
 #include "storage/files/synced_file.h"
+#include "storage/inspect.h"
 #include "storage/repair/repairing_store.h"
 
 namespace holdfast::real {
@@ -454,6 +456,29 @@ class DirectoryStore final : public ReplicaStore {
   PeriodicSync synced_;
 };
 
+// Only a log with entries has such a table, so a long log need not be read to see that it is in
+// use.
+bool has_large_table(const std::string& log) {
+  constexpr std::uintmax_t kLargeBytes = 1 << 20;
+  std::error_code error;
+  for (fs::directory_iterator at(log, error), end; !error && at != end; at.increment(error))
+    if (at->path().extension() == ".ldb" && at->file_size(error) > kLargeBytes && !error)
+      return true;
+  return false;
+}
+
+StoreResult<void> check_findings(const storage::Inspection& seen) {
+  using storage::Severity;
+  const Severity worst = seen.worst();
+  if (worst == Severity::kNote) return {};
+  const auto found = std::ranges::find(seen.findings, worst, &storage::Finding::severity);
+  const auto kind = worst == Severity::kDamaged      ? StoreError::Kind::kCorrupt
+                    : worst == Severity::kUnreadable ? StoreError::Kind::kIo
+                    : worst == Severity::kLocked     ? StoreError::Kind::kLocked
+                                                     : StoreError::Kind::kForeign;
+  return fail(kind, found->text + "; nothing was changed", found->error_number);
+}
+
 }  // namespace
 
 StoreResult<DataDirectory> DataDirectory::take(const Config& config) {
@@ -713,29 +738,47 @@ StoreError unfinished_swap(const std::string& path) {
           path + ": a restore did not finish; repeat its command, `holdfast restore FOLDER`"};
 }
 
+// The files are only read at first, because opening a store may migrate or repair it.
+StoreResult<std::shared_ptr<ReplicaStore>> open_unused(const DataDirectory& directory,
+                                                       Config config,
+                                                       const std::string& refusal) {
+  const std::string path = directory.log_path();
+  const auto is_used = fail(StoreError::Kind::kForeign, directory.path() + ": " + refusal);
+  std::error_code error;
+  if (fs::exists(path + storage::kDamagedEnding, error) || has_large_table(path)) return is_used;
+  if (fs::exists(path + "/CURRENT", error)) {
+    storage::FileEnv files(machine_files());
+    const auto seen =
+        storage::inspect(files, path, storage::posix_lock_probe, storage::Detail::kSummary);
+    if (auto sound = check_findings(seen); !sound) return tl::unexpected(sound.error());
+    const Metadata metadata = seen.metadata.value_or(Metadata());
+    if (metadata.cluster != 0 &&
+        (metadata.cluster != config.cluster || metadata.log != config.log ||
+         metadata.member != config.self->id)) {
+      return fail(StoreError::Kind::kForeign,
+                  path + ": belongs to member " + std::to_string(int{metadata.member.value}) +
+                      " of cluster " + std::to_string(metadata.cluster) + ", log " +
+                      std::to_string(metadata.log) +
+                      "; configure a directory for this member alone");
+    }
+    if (metadata.status != Status::kEmpty || seen.end || metadata.is_rebuilt_empty())
+      return is_used;
+  }
+  config.repairs_damage = config.repairs_at_start = false;
+  auto store = make_store(directory, config);
+  return store->open().map([&](const Restored&) { return store; });
+}
+
 StoreResult<void> initialise(const Config& config) {
   const auto directory = DataDirectory::take(config);
   if (!directory) return tl::unexpected(directory.error());
-  const auto store = make_store(*directory, config);
-  const auto restored = store->open();
-  if (!restored) return tl::unexpected(restored.error());
-  const Metadata& metadata = restored->metadata;
-  const std::string path = directory->log_path();
-  if (metadata.cluster != 0 && (metadata.cluster != config.cluster || metadata.log != config.log ||
-                                metadata.member != config.self->id)) {
-    return fail(StoreError::Kind::kForeign,
-                path + ": belongs to member " + std::to_string(int{metadata.member.value}) +
-                    " of cluster " + std::to_string(metadata.cluster) + ", log " +
-                    std::to_string(metadata.log) + "; configure a directory for this member alone");
-  }
-  if (metadata.status != Status::kEmpty || restored->end || metadata.is_rebuilt_empty()) {
-    return fail(StoreError::Kind::kForeign,
-                path + ": is already initialised, and nothing was changed; start the member");
-  }
+  const auto store = open_unused(
+      *directory, config, "is already initialised, and nothing was changed; start the member");
+  if (!store) return tl::unexpected(store.error());
   if (auto same = check_founders(config); !same) return same;
   const WriteBatch batch =
       initial_batch(config.member_options(), Position{}, std::random_device()());
-  if (const auto written = store->write(batch); !written) return written;
+  if (const auto written = (*store)->write(batch); !written) return written;
   return directory->mark();
 }
 

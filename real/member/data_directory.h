@@ -130,6 +130,12 @@ std::optional<Metadata> owner_in(const std::string& identity_file);
 // is from make_store(), and open.
 std::vector<std::string> dropped_writes(const ReplicaStore& store);
 
+// Opens the store of a directory that is to get a new log.  If the directory was ever in use or is
+// damaged, this fails and changes nothing.  `refusal` ends the error for a directory with a log.
+StoreResult<std::shared_ptr<ReplicaStore>> open_unused(const DataDirectory& directory,
+                                                       Config config,
+                                                       const std::string& refusal);
+
 // Initialises an empty data directory for a member of a new log, and gives it the status VOTING, so
 // that the member may vote from its first start.  Fails with kForeign, and changes nothing, if the
 // directory already holds this member's records or any other data.  Requires: config.self is set.
