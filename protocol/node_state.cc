@@ -40,8 +40,8 @@ void CommitQueue::add_state(StateHash& hash) const {
   hash.add(records.size());
   for (const Action& record : records)
     add_to(hash, record);
-  hash.add(lazy_positions_);
-  hash.add(lazy_bytes_);
+  hash.add(lazy_positions_.used());
+  hash.add(lazy_bytes_.used());
   for (const Action& record : in_order(apart_))
     add_to(hash, record);
   hash.add(std::uint64_t{wanted_} << 2 | std::uint64_t{in_flight_} << 1 | std::uint64_t{dead_});
