@@ -15,21 +15,10 @@ JudgeSet::JudgeSet(Members members, Profile profile) : facts_(std::move(members)
 void JudgeSet::add_judge(std::unique_ptr<Judge> judge) {
   for (std::size_t kind = 0; kind < by_kind_.size(); ++kind)
     if (judge->kinds().contains(kind)) by_kind_[kind].push_back(judge.get());
-  if (&judge->info() == &kWholeLog) whole_log_ = static_cast<WholeLog*>(judge.get());
-  if (&judge->info() == &kNoHoles) no_holes_ = static_cast<NoHoles*>(judge.get());
-  if (&judge->info() == &kDurability) durability_ = static_cast<Durability*>(judge.get());
-  if (&judge->info() == &kFeeds) feeds_ = static_cast<Feeds*>(judge.get());
-  if (&judge->info() == &kLists) lists_ = static_cast<Lists*>(judge.get());
-  if (&judge->info() == &kBounded) bounded_ = static_cast<Bounded*>(judge.get());
-  if (&judge->info() == &kTruthful) truthful_ = static_cast<Truthful*>(judge.get());
-  if (&judge->info() == &kExactlyOnce) exactly_once_ = static_cast<ExactlyOnce*>(judge.get());
-  if (&judge->info() == &kOncePerKey) once_per_key_ = static_cast<OncePerKey*>(judge.get());
-  if (&judge->info() == &kTimes) times_ = static_cast<Times*>(judge.get());
-  if (&judge->info() == &kSettings) settings_ = static_cast<SettingsJudge*>(judge.get());
-  if (&judge->info() == &kRealTimeOrder)
-    real_time_order_ = static_cast<RealTimeOrder*>(judge.get());
-  if (&judge->info() == &kWatermark) watermark_ = static_cast<WatermarkJudge*>(judge.get());
-  if (&judge->info() == &kConflict) conflict_ = static_cast<Conflict*>(judge.get());
+  const auto offer = [&]<typename Kind>(Kind*& slot) {
+    if (slot == nullptr) slot = dynamic_cast<Kind*>(judge.get());
+  };
+  std::apply([&](auto&... slots) { (offer(slots), ...); }, shown_);
   judges_.push_back(std::move(judge));
 }
 

@@ -6,6 +6,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <tuple>
 #include <vector>
 
 #include "properties/catalog.h"
@@ -65,40 +66,40 @@ class JudgeSet {
   //
   // This accessor and the following ones return null if the constructor's `profile` disables the
   // judge.  A profile says how severe the run's faults may be (properties/catalog.h).
-  WholeLog* whole_log() { return whole_log_; }
+  WholeLog* whole_log() { return std::get<WholeLog*>(shown_); }
 
   // Returns the judge that is shown the fields of the entries that are read.
-  NoHoles* no_holes() { return no_holes_; }
+  NoHoles* no_holes() { return std::get<NoHoles*>(shown_); }
 
-  Durability* durability() { return durability_; }
+  Durability* durability() { return std::get<Durability*>(shown_); }
 
-  ExactlyOnce* exactly_once() { return exactly_once_; }
+  ExactlyOnce* exactly_once() { return std::get<ExactlyOnce*>(shown_); }
 
-  OncePerKey* once_per_key() { return once_per_key_; }
+  OncePerKey* once_per_key() { return std::get<OncePerKey*>(shown_); }
 
   // Returns the judge for listeners, which are nodes that copy the log from another node without
   // voting.  The judge limits how long listeners may copy from each other in a cycle.
-  Feeds* feeds() { return feeds_; }
+  Feeds* feeds() { return std::get<Feeds*>(shown_); }
 
-  Lists* lists() { return lists_; }
+  Lists* lists() { return std::get<Lists*>(shown_); }
 
   // Returns the judge to which the simulation reports that a resource limit was exceeded.
-  Bounded* bounded() { return bounded_; }
+  Bounded* bounded() { return std::get<Bounded*>(shown_); }
 
   // These four return the judges to which the simulation reports what its clients observe.
-  Truthful* truthful() { return truthful_; }
+  Truthful* truthful() { return std::get<Truthful*>(shown_); }
 
-  Times* times() { return times_; }
+  Times* times() { return std::get<Times*>(shown_); }
 
-  SettingsJudge* settings() { return settings_; }
+  SettingsJudge* settings() { return std::get<SettingsJudge*>(shown_); }
 
-  RealTimeOrder* real_time_order() { return real_time_order_; }
+  RealTimeOrder* real_time_order() { return std::get<RealTimeOrder*>(shown_); }
 
   // Returns the judge that is shown the members' watermarks.
-  WatermarkJudge* watermark() { return watermark_; }
+  WatermarkJudge* watermark() { return std::get<WatermarkJudge*>(shown_); }
 
   // Never returns null, because this judge is active in every profile.
-  Conflict* conflict() { return conflict_; }
+  Conflict* conflict() { return std::get<Conflict*>(shown_); }
 
   // Reports a violation of `property` that no event shows, unless the profile disables its judge.
   void object(const PropertyInfo& property,
@@ -124,20 +125,11 @@ class JudgeSet {
   Verdict verdict_;
   Facts facts_;
   std::vector<std::unique_ptr<Judge>> judges_;
-  WholeLog* whole_log_ = nullptr;
-  NoHoles* no_holes_ = nullptr;
-  ExactlyOnce* exactly_once_ = nullptr;
-  OncePerKey* once_per_key_ = nullptr;
-  Durability* durability_ = nullptr;
-  Feeds* feeds_ = nullptr;
-  Lists* lists_ = nullptr;
-  Bounded* bounded_ = nullptr;
-  Truthful* truthful_ = nullptr;
-  Times* times_ = nullptr;
-  SettingsJudge* settings_ = nullptr;
-  RealTimeOrder* real_time_order_ = nullptr;
-  WatermarkJudge* watermark_ = nullptr;
-  Conflict* conflict_ = nullptr;
+  // The judges that are shown more than events.
+  // clang-format off
+  std::tuple<WholeLog*, NoHoles*, ExactlyOnce*, OncePerKey*, Durability*, Feeds*, Lists*, Bounded*,
+      Truthful*, Times*, SettingsJudge*, RealTimeOrder*, WatermarkJudge*, Conflict*> shown_{};
+  // clang-format on
   std::array<std::vector<Judge*>, kEventNumbers> by_kind_;
   std::uint64_t begins_ = 0;
 };

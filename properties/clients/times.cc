@@ -26,8 +26,8 @@ void Times::asked_to_truncate(Position to) {
 }
 
 void Times::truncates(NodeId coordinator, Position to, std::int64_t age_ns, std::int64_t now_ns) {
-  for (auto entry = acknowledged_ns_.lower_bound(truncated_);
-       watches_ && entry != acknowledged_ns_.end() && entry->first < to;
+  for (auto entry = chosen_ns_.lower_bound(truncated_);
+       watches_ && entry != chosen_ns_.end() && entry->first < to;
        ++entry) {
     if (age_ns != 0 && now_ns - entry->second >= age_ns) continue;
     return violated(
@@ -42,24 +42,19 @@ void Times::truncates(NodeId coordinator, Position to, std::int64_t age_ns, std:
 void Times::on_event(const Event& e) {
   if (!watches_) return;
   if (e.kind == EventKind::kBegin) return check_age(e, Position{e.word(0)});
-  if (e.kind == EventKind::kAppendCalled) {
-    IdempotencyKey key{.client = e.word(2), .sequence = e.word(3)};
-    // The time of each call is stored by idempotency key, to check later that the entry is not
-    // truncated too early.  An append without a key is never repeated, so its operation id is used.
-    if (key == IdempotencyKey{}) key.sequence = e.word(0);
-    called_ns_.try_emplace(key, e.time_ns);
-    pending_[e.word(0)] = key;
-    return;
-  }
-  const OpResult result = OpResult::of(e);
-  const auto call = pending_.extract(result.op);
-  if (call && result.outcome == Outcome::kOk)
-    acknowledged_ns_[result.position] = called_ns_.at(call.mapped());
+  const IdempotencyKey key{.client = e.word(2), .sequence = e.word(3)};
+  if (key != IdempotencyKey{}) called_ns_.try_emplace(key, e.time_ns);
+  value_ns_.try_emplace(e.word(1), e.time_ns);
+}
+
+void Times::on_chosen(const Event&, const Decision& decision) {
+  const auto called = value_ns_.find(decision.value.digest);
+  if (called != value_ns_.end()) chosen_ns_[decision.position] = called->second;
 }
 
 void Times::check_age(const Event& e, Position begin) {
-  const auto kept = acknowledged_ns_.lower_bound(begin);
-  for (auto entry = acknowledged_ns_.begin(); entry != kept; ++entry) {
+  const auto kept = chosen_ns_.lower_bound(begin);
+  for (auto entry = chosen_ns_.begin(); entry != kept; ++entry) {
     const std::int64_t age_ns = e.time_ns - entry->second;
     if (entry->first < truncated_ || !age_ns_ || age_ns >= *age_ns_) continue;
     violated(e,
@@ -69,7 +64,7 @@ void Times::check_age(const Event& e, Position begin) {
                          *age_ns_ / kNsPerMs));
     break;
   }
-  acknowledged_ns_.erase(acknowledged_ns_.begin(), kept);
+  chosen_ns_.erase(chosen_ns_.begin(), kept);
 }
 
 void Times::read(NodeId member, const Reading& entry, std::int64_t now_ns) {

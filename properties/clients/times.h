@@ -39,9 +39,7 @@ class Times : public Judge {
   static constexpr std::int64_t kErrorMaxNs = 1'000'000'000;
 
   explicit Times(const JudgeContext& context)
-      : Judge(kTimes,
-              {EventKind::kAppendCalled, EventKind::kAppendReturned, EventKind::kBegin},
-              context) {}
+      : Judge(kTimes, {EventKind::kAppendCalled, EventKind::kBegin}, context) {}
 
   // Activates the judge.
   void watch() { watches_ = true; }
@@ -86,6 +84,7 @@ class Times : public Judge {
   void found(NodeId member, const Search& search);
 
   void on_event(const Event& e) override;
+  void on_chosen(const Event& e, const Decision& decision) override;
 
  private:
   void check_age(const Event& e, Position begin);
@@ -94,11 +93,11 @@ class Times : public Judge {
   // The lowest age limit and the highest truncation position that any client has requested.
   std::optional<std::int64_t> age_ns_;
   Position truncated_;
-  // The time of the first append with each idempotency key, and the key of each append in progress.
+  // The time of the first append with each idempotency key, and with each digest.
   std::map<IdempotencyKey, std::int64_t> called_ns_;
-  std::map<std::uint64_t, IdempotencyKey> pending_;
-  // For each acknowledged entry that is not truncated yet, the time at which its append was called.
-  std::map<Position, std::int64_t> acknowledged_ns_;
+  std::map<std::uint64_t, std::int64_t> value_ns_;
+  // For each chosen entry that is not truncated yet, the time at which its append was called.
+  std::map<Position, std::int64_t> chosen_ns_;
   // The timestamps of the entries that were read.
   std::map<Position, std::int64_t> read_ns_;
   // For each entry whose time is unsure, the time at which its append was called.

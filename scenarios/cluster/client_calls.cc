@@ -68,6 +68,19 @@ ClientCalls::Append ClientCalls::called(const Notebook::Attempt& entry) {
   return append;
 }
 
+protocol_client::ClientResult<Position> ClientCalls::append(SimClient& client,
+                                                            const Notebook::Attempt& entry,
+                                                            std::optional<Position> after) {
+  const Append call = called(entry);
+  auto result = after ? client.append_again(*entry.bytes, timeout(), entry.key, after)
+                      : client.append(*entry.bytes, timeout(), entry.key);
+  returned(call, result);
+  auto* const judge = host_.judges.exactly_once();
+  if (judge != nullptr && after && outcome_of(result) == Outcome::kFailed)
+    judge->denied(Value::append(entry.bytes, entry.key).digest());
+  return result;
+}
+
 // Notes that the append with `key` is sent again, and usually returns its `after`: a position that
 // was chosen before the first attempt, which lets members detect a late duplicate.  `afters_` lacks
 // the key while the first call is in progress, because that call may still pick a newer position.

@@ -106,6 +106,11 @@ class ClientCalls {
   // Returns an entry with a new key, and with a random size unless `bytes` is given.
   Notebook::Attempt new_entry(std::optional<std::size_t> bytes = std::nullopt);
 
+  // Makes an append, and records it.  With `after`, the append is a repeat.
+  protocol_client::ClientResult<Position> append(SimClient& client,
+                                                 const Notebook::Attempt& entry,
+                                                 std::optional<Position> after = std::nullopt);
+
   // These two record an append.
   Append called(const Notebook::Attempt& entry);
   void returned(const Append& append, const protocol_client::ClientResult<Position>& result);

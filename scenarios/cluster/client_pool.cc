@@ -171,20 +171,7 @@ bool ClientPool::forwards() {
 
 bool ClientPool::append(NodeId first, const Notebook::Attempt& entry, bool forward) {
   SimClient client = calls_.connect(first, Certificate::kWriter, forward);
-  return append_by(client, entry);
-}
-
-bool ClientPool::append_by(SimClient& client,
-                           const Notebook::Attempt& entry,
-                           std::optional<Position> after) {
-  const ClientCalls::Append append = calls_.called(entry);
-  const auto result = after ? client.append_again(*entry.bytes, calls_.timeout(), entry.key, after)
-                            : client.append(*entry.bytes, calls_.timeout(), entry.key);
-  calls_.returned(append, result);
-  auto* const judge = calls_.host().judges.exactly_once();
-  if (judge != nullptr && after && outcome_of(result) == Outcome::kFailed)
-    judge->denied(Value::append(entry.bytes, entry.key).digest());
-  return result.has_value();
+  return calls_.append(client, entry).has_value();
 }
 
 // Appends different bytes under the idempotency key of another client's append, during or after
@@ -206,7 +193,7 @@ void ClientPool::append_other_bytes(NodeId first, IdempotencyKey key) {
 
 void ClientPool::append_until_revoked(NodeId first) {
   SimClient client = calls_.connect(first, Certificate::kContractor, forwards());
-  append_by(client, calls_.new_entry());
+  maybe(calls_.append(client, calls_.new_entry()).has_value());
   // This read waits at its machine, mostly until the client is shut out.
   spawn(1, [=, this] {
     SimClient reader = calls_.connect(first, Certificate::kContractor);
@@ -268,7 +255,7 @@ void ClientPool::append_again(NodeId first, std::uint32_t count) {
     const auto entry = notebook_.pick(ports_.random.draw(RandomStream::kWorkload));
     if (!entry) continue;
     SimClient client = calls_.connect(first, Certificate::kWriter, forwards());
-    append_by(client, *entry, calls_.repeat(entry->key));
+    maybe(calls_.append(client, *entry, calls_.repeat(entry->key)).has_value());
   }
 }
 

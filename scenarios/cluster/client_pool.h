@@ -73,9 +73,6 @@ class ClientPool final : public Process {
   void probe();
   bool forwards();
   bool append(NodeId first, const Notebook::Attempt& entry, bool forward);
-  bool append_by(SimClient& client,
-                 const Notebook::Attempt& entry,
-                 std::optional<Position> after = std::nullopt);
   void append_other_bytes(NodeId first, IdempotencyKey key);
   void append_without_role(SimClient& client);
   void append_until_revoked(NodeId first);

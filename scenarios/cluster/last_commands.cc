@@ -206,9 +206,7 @@ LastFailure LastCommands::write_natively() {
     protocol_client::ClientOptions options = calls_.options_for(at, forward);
     options.members.resize(1);
     SimClient client(calls_.machine(), std::move(options), Certificate::kWriter);
-    const ClientCalls::Append append = calls_.called(calls_.new_entry());
-    const auto result = client.append(*append.bytes, calls_.timeout(), append.key);
-    calls_.returned(append, result);
+    const auto result = calls_.append(client, calls_.new_entry());
     if (!result)
       return {"an append at " + node_text(at) + " fails with " + error_text(result.error())};
   }
@@ -242,10 +240,7 @@ LastFailure LastCommands::repeat_old_append() {
   SimClient client = calls_.connect(any_of(calls_.host().listed()), Certificate::kWriter);
   const Position after = calls_.acknowledged();
   for (std::uint64_t own = 0; own < entries.size(); ++own) {
-    const Notebook::Attempt& entry = entries[own];
-    const ClientCalls::Append append = calls_.called(entry);
-    const auto result = client.append_again(*entry.bytes, calls_.timeout(), entry.key, after);
-    calls_.returned(append, result);
+    const auto result = calls_.append(client, entries[own], after);
     if (result) continue;
     // Earlier calls can still be appending.  Each of their entries can form a span of its own, and
     // split this stream's span in two.  If that can have filled the table, the test starts again.
@@ -450,12 +445,12 @@ LastFailure LastCommands::contest_hold() {
   if (choice_ != 3) return {};
   using enum Certificate;
   const Position end = calls_.host().judges.facts().chosen().frontier();
-  if (!operator_.revoke_in_log() || !operator_.hold_as(kOperator, "audit", end) ||
-      !operator_.hold_as(kReader, "own", end) ||
-      !operator_.hold_as(calls_.below(2) == 0 ? kReader : kOperator, "own", std::nullopt))
+  if (!operator_.revoke_in_log() || !operator_.hold("audit", end, kOperator) ||
+      !operator_.hold("own", end, kReader) ||
+      !operator_.hold("own", std::nullopt, calls_.below(2) == 0 ? kReader : kOperator))
     return failed_command();
   const auto moved = calls_.below(2) == 0 ? std::optional(end.next()) : std::nullopt;
-  if (operator_.hold_as(kReader, "audit", moved))
+  if (operator_.hold("audit", moved, kReader))
     calls_.object(properties::kAccess, "a reader changes the hold of another client");
   return {};
 }
@@ -524,8 +519,7 @@ LastFailure LastCommands::release_holds() {
   const auto report = operator_.show_retention(calls_.any_machine());
   if (!report) return failed_command();
   for (const Retention::Hold& hold : report->retention.holds)
-    if (!operator_.hold_as(Certificate::kOperator, hold.name, std::nullopt))
-      return failed_command();
+    if (!operator_.hold(hold.name, std::nullopt, Certificate::kOperator)) return failed_command();
   return {};
 }
 

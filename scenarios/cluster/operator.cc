@@ -19,13 +19,6 @@ using protocol_client::ClientResult;
 using protocol_client::ClusterClient;
 using protocol_client::ErrorKind;
 
-ClientResult<protocol_client::RetentionReport> set_or_release_hold(ClusterClient& client,
-                                                                   const std::string& name,
-                                                                   std::optional<Position> from,
-                                                                   Duration timeout) {
-  return from ? client.set_hold({name, *from}, timeout) : client.release_hold(name, timeout);
-}
-
 std::string id_text(NodeId id) {
   return std::to_string(int{id.value});
 }
@@ -69,7 +62,7 @@ void Operator::perform(const Operation& operation) {
     const std::uint64_t last = calls_.acknowledged().value;
     hold(hold_name(node.value), Position{last - std::min<std::uint64_t>(operation.arg, last)});
   }
-  if (operation.kind == K::kRelease) release(hold_name(node.value));
+  if (operation.kind == K::kRelease) hold(hold_name(node.value), std::nullopt);
 }
 
 template <typename Call>
@@ -132,22 +125,25 @@ void Operator::cancel() {
   });
 }
 
-// Sets a hold, which keeps the positions from `from` on from being truncated, or releases it if
-// `from` is empty.  One call in four uses gRPC with a reader's certificate.
-bool Operator::change_hold(const std::string& text,
-                           const std::string& name,
-                           std::optional<Position> from) {
-  const bool by_rpc = calls_.below(4) == 0;
+bool Operator::hold(const std::string& name,
+                    std::optional<Position> from,
+                    std::optional<Certificate> who) {
+  const bool by_rpc = !who && calls_.below(4) == 0;
   const NodeId first = calls_.any_machine();
   const auto call = [&](ClusterClient& client, std::uint64_t) {
-    if (!by_rpc) return set_or_release_hold(client, name, from, calls_.timeout());
+    if (!by_rpc && from) return client.set_hold({name, *from}, calls_.timeout());
+    if (!by_rpc) return client.release_hold(name, calls_.timeout());
     using Purpose = protocol_client::RetentionRequest::Purpose;
     const protocol_client::RetentionRequest request{
         .purpose = from ? Purpose::kHold : Purpose::kRelease,
         .hold = {name, from.value_or(Position{})}};
     return rpc_.ask<protocol_client::RetentionReport>("Hold", first, Certificate::kReader, request);
   };
-  return command(text, first, {SettingsJudge::hold(name, from)}, call);
+  std::string text = from ? "retention hold " + name + " --from " + std::to_string(from->value)
+                          : "retention release " + name;
+  if (who) text += " as " + peer_of(*who).name;
+  return command(
+      text, first, {SettingsJudge::hold(name, from)}, call, who.value_or(Certificate::kOperator));
 }
 
 bool Operator::change_limits(const std::string& text,
@@ -190,26 +186,6 @@ bool Operator::set_revoked(Certificate who, bool is_revoked) {
                  calls_.any_machine(),
                  {SettingsJudge::revocation(peer.key, is_revoked)},
                  call);
-}
-
-bool Operator::hold(const std::string& name, Position from) {
-  return change_hold(
-      "retention hold " + name + " --from " + std::to_string(from.value), name, from);
-}
-
-bool Operator::release(const std::string& name) {
-  return change_hold("retention release " + name, name, std::nullopt);
-}
-
-bool Operator::hold_as(Certificate who, const std::string& name, std::optional<Position> from) {
-  return command(
-      (from ? "retention hold " : "retention release ") + name + " as " + peer_of(who).name,
-      calls_.any_machine(),
-      {SettingsJudge::hold(name, from)},
-      [&](ClusterClient& client, std::uint64_t) {
-        return set_or_release_hold(client, name, from, calls_.timeout());
-      },
-      who);
 }
 
 void Operator::set_limits() {

@@ -65,10 +65,11 @@ class Operator {
 
   void cancel();
 
-  bool hold(const std::string& name, Position from);
-  bool release(const std::string& name);
-  // Sets the hold with the certificate `who`, or releases it if `from` is absent.
-  bool hold_as(Certificate who, const std::string& name, std::optional<Position> from);
+  // Sets the hold, or releases it if `from` is absent.  Without `who`, the operator does that, or
+  // sometimes a reader by gRPC.
+  bool hold(const std::string& name,
+            std::optional<Position> from,
+            std::optional<Certificate> who = std::nullopt);
 
   // Sets a random age limit or size limit, or removes one.
   void set_limits();
@@ -106,8 +107,6 @@ class Operator {
                Certificate who = Certificate::kOperator);
   bool change(const std::string& text, Request request, Values wanted);
   protocol_client::ChangeControl change_control();
-  // Sets the hold, or releases it if `from` is empty.
-  bool change_hold(const std::string& text, const std::string& name, std::optional<Position> from);
   bool change_limits(const std::string& text,
                      protocol_client::RetentionLimits limits,
                      Values wanted);
