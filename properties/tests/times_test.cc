@@ -12,14 +12,15 @@ class TimesTest : public testing::Test {
  protected:
   static constexpr std::int64_t kSecond = 1'000'000'000;
 
-  // Positions 1 and 2 are acknowledged at about the time 0.  The log is asked to keep each entry
+  // Positions 1 and 2 are chosen at about the time 0.  The log is asked to keep each entry
   // until it is ten seconds old.
   TimesTest() {
     judge.watch();
     judge.asked_for_age(10 * kSecond);
+    run.boot_all();
     for (const std::uint64_t position : {1, 2}) {
-      run.event(1, EventKind::kAppendCalled, {position, position, 9, position});
-      run.event(1, EventKind::kAppendReturned, {position, 0, position});
+      run.append_called(1, position, entry(position));
+      run.choose(position, entry(position));
     }
   }
 
@@ -28,7 +29,7 @@ class TimesTest : public testing::Test {
   }
 
   void read(std::uint64_t position, std::int64_t time_ns) {
-    judge.read(NodeId{1}, {Position{position}, {9, position}, time_ns}, 0);
+    judge.read(NodeId{1}, {Position{position}, {7, position}, time_ns}, 0);
   }
 
   EventScript run;
@@ -37,9 +38,9 @@ class TimesTest : public testing::Test {
 
 TEST_F(TimesTest, ATimeMayBeUnsureOnlyWhereAFaultExplainsIt) {
   judge.allow_doubt(Position{1});
-  judge.read(NodeId{1}, {Position{1}, {9, 1}, -5 * kSecond, true}, 0);
+  judge.read(NodeId{1}, {Position{1}, {7, 1}, -5 * kSecond, true}, 0);
   EXPECT_EQ(run.count("times"), 0u);
-  judge.read(NodeId{1}, {Position{2}, {9, 2}, 0, true}, 0);
+  judge.read(NodeId{1}, {Position{2}, {7, 2}, 0, true}, 0);
   EXPECT_THAT(run.describe(), testing::HasSubstr("position 2 is unsure, but no fault"));
 }
 

@@ -48,6 +48,17 @@ TEST_F(AppendAll, AnEntryDoesNotComeBehindLaterOnes) {
   EXPECT_EQ(append(1, 1, {})[0].position, Position{3}) << "an append outside a stream";
 }
 
+TEST_F(AppendAll, AnEntryDoesNotComeBehindOneInFlight) {
+  const auto later = cluster_.spawn(1, [&](Node&) {
+    return cluster_.member(1).writer->append(test::text("x"), {7, 2});
+  });
+  const auto late = append(1, 1, {.last_sequence = 2});
+  ASSERT_TRUE(late[0].failed);
+  EXPECT_EQ(late[0].failed->kind, ErrorKind::kMissing);
+  EXPECT_FALSE(late[0].failed->position) << "the later entry may still fail";
+  EXPECT_EQ(cluster_.wait(later).position, Position{1});
+}
+
 TEST_F(AppendAll, AnUnknownKeyIsTooOldIfItMayBeTruncated) {
   ASSERT_TRUE(cluster_.append(1, "other").ok());
   ASSERT_TRUE(cluster_.truncate(1, {2}).ok());
