@@ -125,7 +125,7 @@ Retention promised_retention(const protocol_client::BackupRange& backup) {
 RestoreGaps promised_gaps(const protocol_client::BackupRange& backup) {
   RestoreGaps gaps;
   for (const Interval& gap : backup.gaps.list())
-    if (gap.last.next() >= backup.begin && gap.first <= backup.end) gaps.add(gap);
+    if (gap.first <= backup.end) gaps.add(gap);
   gaps.add({backup.end.next(), resume_of(backup).previous()});
   return gaps;
 }
