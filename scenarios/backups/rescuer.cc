@@ -7,6 +7,7 @@
 #include "storage/files/file_env.h"
 #include "storage/inspect.h"
 #include "storage/repair/damaged_survivor.h"
+#include "storage/repair/replacement.h"
 #include "storage/restorer.h"
 #include "storage/survivor.h"
 
@@ -130,8 +131,10 @@ void Rescuer::add_damaged(NodeId machine,
   if (!read.survivor && read.seen.metadata && exit_code(read.seen) == 0)
     unreadable_ =
         "`holdfast check` passes " + disk_text(machine) + ": " + read.survivor.error().text;
-  // An operator needs --damaged only if the plain command refuses, so both must be right.
-  if (read.survivor && read.records.size() % 2 == 0)
+  // An operator needs --damaged only if the plain command refuses, so both must be right.  The
+  // folder that a repair has set aside always needs it: a merge refuses a plain copy of a member.
+  if (read.survivor && read.records.size() % 2 == 0 &&
+      !directory.ends_with(storage::kDamagedEnding))
     return add(machine, {*read.survivor, std::move(read.records)});
   const auto salvage = storage::Salvage::open(read.env, directory).value();
   Disk disk{.survivor = storage::survey_damaged(*salvage, "").value().survivor, .records = {}};
