@@ -375,6 +375,9 @@ class Run {
     if (nodes == core_) return;
     core_ = nodes;
     world_.heal(core_);
+    // The waits that follow count events, and so must not begin while a link is still blocked.
+    if (!run_until([&] { return !cluster_.recovery().has_delayed_frames(); }, plan_.events_max))
+      end_at_limit("while it waited for delayed frames");
   }
 
   // Phase 1: the applications use the log while faults are injected.

@@ -192,8 +192,13 @@ RunPlan draw_swarm(std::uint64_t seed, sim::Profile profile) {
 }
 
 bool suits_every_run(std::string_view name, std::string_view value) {
-  constexpr std::string_view kFree[] = {
-      "store", "canary", "compat.", "disk.directories", "log.", "transform"};
+  constexpr std::string_view kFree[] = {"store",
+                                        "canary",
+                                        "compat.",
+                                        "disk.directories",
+                                        "log.",
+                                        "transform",
+                                        "judge.recovery_percent"};
   constexpr std::string_view kTied[] = {"log.newcomers",
                                         "log.auto_initialise",
                                         "log.elector",

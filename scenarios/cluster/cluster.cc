@@ -452,7 +452,7 @@ void Cluster::on_fault(const sim::FaultNote& note) {
   if (state_machines_ != nullptr) state_machines_->on_fault(note);
   if (clients_) clients_->on_fault(note);
   faults_.on_fault(note);
-  if (note.moment <= sim::FaultMoment::kEnded) recovery_->disturb();
+  recovery_->on_fault(note);
   if (note.fault.kind == sim::FaultKind::kDiskFull && options_.clients.on == 0) tell_of_space(note);
   if (note.fault.kind != sim::FaultKind::kPhase || note.moment != sim::FaultMoment::kBegan) return;
   // A fault of the kind kPhase freezes links and starts a client operation, which is done here.

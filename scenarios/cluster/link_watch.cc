@@ -1,5 +1,6 @@
 #include "scenarios/cluster/link_watch.h"
 
+#include <algorithm>
 #include <cstdint>
 
 #include "sim/network/streams.h"
@@ -50,7 +51,10 @@ properties::LinkBounds::FrameKind frame_kind_of(FrameLabel label) {
 
 }  // namespace
 
-LinkWatch::LinkWatch(const Host& host) : world_(host.world), bounds_(host.judges, links_of(host)) {
+LinkWatch::LinkWatch(const Host& host)
+    : host_(host),
+      world_(host.world),
+      bounds_(host.judges, links_of(host)) {
   world_.at(Instant() + kLookInterval, [this] { look(); });
 }
 
@@ -80,18 +84,34 @@ void LinkWatch::on_point(NodeId id, Point point) {
   if (point == Point::kDisconnected) bounds_.on_disconnected(id);
 }
 
+// The bounds allow for a fault at one of the three members, while all other machines are healthy.
+bool LinkWatch::is_only_trouble(NodeId id) const {
+  bool is_only = id.value <= 3;
+  for_each_node(sim::NodeSet::first(3) - sim::NodeSet::of(id), [&](NodeId other) {
+    const Node* const node = host_.node(other);
+    is_only = is_only && node != nullptr && node->is_ready() && node->coordinator() &&
+              node->image().metadata().status == Status::kVoting;
+  });
+  return is_only;
+}
+
 void LinkWatch::on_life(const sim::LifeNote& note) {
   bounds_.forget_frames();
   if (note.moment == sim::LifeMoment::kWiped) bounds_.on_wiped(note.node);
-  if (note.moment == sim::LifeMoment::kKilled || note.moment == sim::LifeMoment::kPowerLost)
-    bounds_.on_killed(note.node);
+  if (note.moment != sim::LifeMoment::kKilled && note.moment != sim::LifeMoment::kPowerLost) return;
+  if (!is_only_trouble(note.node) || stalled_until_ > note.at + kLookInterval) bounds_.end();
+  bounds_.on_killed(note.node);
 }
 
 void LinkWatch::on_fault(const sim::FaultNote& note) {
+  using enum sim::FaultKind;
   if (note.moment != sim::FaultMoment::kBegan) return;
   const sim::FaultKind kind = note.fault.kind;
-  if (kind == sim::FaultKind::kDiskStall) return bounds_.on_disk_stalled(note.fault.duration);
-  if (kind != sim::FaultKind::kRestart && kind != sim::FaultKind::kWipe) bounds_.end();
+  if ((kind != kRestart && kind != kWipe && kind != kDiskStall) || !is_only_trouble(note.node))
+    return bounds_.end();
+  if (kind != kDiskStall) return;
+  stalled_until_ = std::max(stalled_until_, note.at + note.fault.duration);
+  bounds_.on_disk_stalled(note.fault.duration);
 }
 
 void LinkWatch::on_sent(NodeId from, NodeId to, const Frame& frame, FrameLabel label) {

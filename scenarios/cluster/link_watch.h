@@ -27,7 +27,7 @@ class LinkWatch {
     std::function<const Node*(NodeId)> node;
   };
 
-  // Watches until the faults of the run end.
+  // Watches until the faults of the run end, or go beyond what the bounds allow for.
   explicit LinkWatch(const Host& host);
 
   LinkWatch(const LinkWatch&) = delete;
@@ -46,8 +46,11 @@ class LinkWatch {
 
  private:
   void look();
+  bool is_only_trouble(NodeId id) const;
 
+  const Host host_;
   sim::World& world_;
+  Instant stalled_until_;
   properties::LinkBounds bounds_;
 };
 

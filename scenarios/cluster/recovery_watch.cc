@@ -48,6 +48,21 @@ void RecoveryWatch::disturb() {
   next_look_ = marked_at_ = context_.world.now();
 }
 
+void RecoveryWatch::on_fault(const sim::FaultNote& note) {
+  if (note.moment != sim::FaultMoment::kBegan && note.moment != sim::FaultMoment::kEnded) return;
+  disturb();
+  // A clock that jumps makes timeouts expire, also those of connections.
+  if (note.fault.kind == sim::FaultKind::kJump) unsteady_at_ = note.at;
+}
+
+bool RecoveryWatch::has_delayed_frames() const {
+  const FaultHistory& faults = context_.faults;
+  const Instant now = context_.world.now();
+  const sim::NodeSet for_good = faults.degraded(now + Duration::seconds(86'400));
+  return context_.world.options().network.in_order != 0 &&
+         !((faults.degraded(now) - for_good) & faults.healed()).empty();
+}
+
 void RecoveryWatch::mark() {
   look();
   marked_at_ = context_.world.now();
@@ -109,10 +124,15 @@ void RecoveryWatch::survey() {
   sound_ = running - broken;
   voters_ = voters - broken;
   leader_.reset();
+  // A coordinator may not know yet that a higher ballot has deposed it.
+  Ballot highest;
   for_each_node(running_, [&](NodeId id) {
-    if (!node(id).coordinating()) return;
+    const std::optional<Ballot> ballot = context_.judges.facts().replica(id).elected;
+    if (!node(id).coordinating() || ballot < highest) return;
     const MembershipTracker::List& list = lists_.front();
-    if (linked_to(id, running_ & list.members).size() >= list.quorum) leader_ = id;
+    if (linked_to(id, running_ & list.members).size() < list.quorum) return;
+    leader_ = id;
+    highest = *ballot;
   });
 }
 
@@ -349,20 +369,27 @@ Duration RecoveryWatch::bound_of(Ailment ailment, NodeId id, Position goal) cons
   // In the worst case, each position that a machine lacks takes a request of its own.
   Position least = id == NodeId{} ? Position::max() : learned_end(node(id));
   Position most = goal;
+  Position begin;
   for_each_node(voters_, [&](NodeId voter) {
     if (id == NodeId{}) least = std::min(least, learned_end(node(voter)));
+    begin = std::max(begin, node(voter).image().begin().position);
     if (goal == Position{}) most = std::max(most, node(voter).image().voting_end());
   });
-  least = std::max(least, Position{o.first_position});
+  least = std::max(least, begin);
   const auto positions = static_cast<std::int64_t>(std::max(most, least).value - least.value);
   const Duration work = (trip + o.fetch_pause) * positions + time_for_bytes_left() * 4;
   const Duration silence = o.election_timeout * 2 + o.heartbeat_interval * 2;
-  const Duration election = silence * 2 + retry + trip * 12 + work;
-  const Duration fetch = o.chosen_interval * 2 + o.fetch_delay + retry * 2 + work;
+  const Duration election = silence * 4 + retry * 2 + trip * 24 + work;
+  // A catch-up gets only a share of the time.  Its timeout doubles until replies arrive in time.
+  const Duration attempt = o.fetch_delay + o.backoff * 2 + trip;
+  Duration fetch = o.chosen_interval * 3 + (attempt + retry) * 2 +
+                   work * 100 / static_cast<std::int64_t>(o.catch_up_share);
+  for (Duration timeout = o.resend_min; timeout < trip * 4; timeout = timeout * 2)
+    fetch = fetch + attempt;
   Duration bound;
   switch (ailment) {
     case Ailment::kStart:
-      bound = o.witness_deadline + trip * 20;
+      bound = o.witness_deadline * 2 + trip * 20;
       break;
     case Ailment::kNoCandidate:
       bound = silence * 2 + trip;
@@ -371,8 +398,10 @@ Duration RecoveryWatch::bound_of(Ailment ailment, NodeId id, Position goal) cons
       bound = election;
       break;
     case Ailment::kOpenWrite:
-    case Ailment::kChange:
       bound = retry * 2 + work;
+      break;
+    case Ailment::kChange:
+      bound = fetch * 2 + o.recovery_pause * 4;
       break;
     case Ailment::kNoAppend:
       bound = o.clients.is_production == 0

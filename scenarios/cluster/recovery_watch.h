@@ -33,6 +33,7 @@ class RecoveryWatch {
   // Reports a change of the world, such as a boot, or the start or end of a fault.
   void disturb();
 
+  void on_fault(const sim::FaultNote& note);
   void on_event(const sim::TraceEvent& event);
 
   // Call after each event of the world.  It schedules nothing, and so leaves the run as it is.
@@ -44,6 +45,9 @@ class RecoveryWatch {
   // the world.  It returns the id 0 for an ailment of the whole cluster.
   void mark();
   std::optional<NodeId> ailing() const;
+
+  // Returns true while frames that a fault has delayed may still hold up a healed link.
+  bool has_delayed_frames() const;
 
   // Returns for how long the clients have reached a sound quorum and its coordinator.
   Duration reachable_for() const { return context_.world.now() - unreachable_at_; }
