@@ -130,7 +130,7 @@ bool Operator::hold(const std::string& name,
                     std::optional<Certificate> who) {
   const bool by_rpc = !who && calls_.below(4) == 0;
   const NodeId first = calls_.any_machine();
-  const auto call = [&](ClusterClient& client, std::uint64_t) {
+  const auto ask = [&](ClusterClient& client) {
     if (!by_rpc && from) return client.set_hold({name, *from}, calls_.timeout());
     if (!by_rpc) return client.release_hold(name, calls_.timeout());
     using Purpose = protocol_client::RetentionRequest::Purpose;
@@ -138,6 +138,19 @@ bool Operator::hold(const std::string& name,
         .purpose = from ? Purpose::kHold : Purpose::kRelease,
         .hold = {name, from.value_or(Position{})}};
     return rpc_.ask<protocol_client::RetentionReport>("Hold", first, Certificate::kReader, request);
+  };
+  // A service accepts a hold below the log's beginning if it still has the events from there on.
+  // Such a hold promises no entries, so the judge of the settings must not count it as confirmed.
+  const auto call = [&](ClusterClient& client, std::uint64_t) {
+    auto report = ask(client);
+    if (!report || !from || *from >= report->begin) return report;
+    const auto status =
+        client.status(calls_.machine().addresses.client_address(first), calls_.timeout());
+    if (calls_.host().options.clients.has_class != 0 || !status || status->service) {
+      report = tl::unexpected(protocol_client::Failed{.kind = protocol_client::ErrorKind::kUnknown,
+                                                      .text = "the hold keeps only events"});
+    }
+    return report;
   };
   std::string text = from ? "retention hold " + name + " --from " + std::to_string(from->value)
                           : "retention release " + name;

@@ -9,6 +9,7 @@
 
 #include "protocol/service/kept_events.h"
 
+#include "properties/clients/settings.h"
 #include "scenarios/subjects/services/client_session.h"
 
 namespace holdfast::testing {
@@ -32,6 +33,23 @@ std::uint64_t events_size(const AppliedCommands& commands,
   return bytes;
 }
 
+// Sets or releases a hold, and tells the judge of the settings.  Returns true if that succeeds.
+bool change_hold(scenarios::ClientCalls& calls,
+                 scenarios::SimClient& client,
+                 const std::string& name,
+                 std::optional<Position> from) {
+  properties::SettingsJudge* const judge = calls.host().judges.settings();
+  const std::uint64_t op = calls.asked("change the hold " + name);
+  if (judge != nullptr) judge->began(op, {properties::SettingsJudge::hold(name, from)});
+  const auto done = from ? client.set_hold({name, *from}, calls.timeout())
+                         : client.release_hold(name, calls.timeout());
+  calls.answered(op, scenarios::outcome_of(done), done ? "done" : done.error().text);
+  // A hold below the log's beginning promises only events, which check_loss() judges.
+  const bool is_only_for_events = done && from && *from < done->begin;
+  if (judge != nullptr && !is_only_for_events) judge->ended(op, scenarios::outcome_of(done));
+  return done.has_value();
+}
+
 }  // namespace
 
 void ClientSession::demand_of_feed(bool condition, const std::string& text) {
@@ -51,7 +69,7 @@ void ClientSession::consume() {
   std::optional<std::uint64_t> last;
   for (Position from = chooses(2) ? Position{} : start_with_dump(); !last || from.value <= *last;) {
     if (!last && records_.healed_at) last = all.empty() ? 0 : all.back().position;
-    if (holds && !last && chooses(3) && reader_.set_hold({name, from}, calls_.timeout()) &&
+    if (holds && !last && chooses(3) && change_hold(calls_, reader_, name, from) &&
         events_size(all, from) <= unheld)
       bytes_kept = std::max(unheld, held);
     if (!last && chooses(3))
@@ -70,7 +88,7 @@ void ClientSession::consume() {
       calls_.machine().scheduler.sleep_for(kConsumerPause);
     }
   }
-  if (holds) maybe(reader_.release_hold(name, calls_.timeout()).has_value());
+  if (holds) change_hold(calls_, reader_, name, std::nullopt);
   check_lost_consumer();
   end_request("", Outcome::kOk, "all events");
 }

@@ -126,6 +126,7 @@ class ServiceRun final : public HostedRun {
   }
 
   void connect(Host& host, protocol_server::Server& server) override {
+    servers_[id_of(host)] = &server;
     if (auto* const service = dynamic_cast<Replicator*>(host.machine())) server.serve(*service);
   }
 
@@ -218,6 +219,8 @@ class ServiceRun final : public HostedRun {
   Programs programs_;
   std::optional<ClientRecords> records_;
   std::optional<ServiceOperator> operator_;
+  // Each pointer is valid while its machine runs.
+  std::map<NodeId, const protocol_server::Server*> servers_;
   // The first complete backup that has a command.
   std::optional<scenarios::Backup> backup_;
   // `led_ms_` is the last time at which a coordinator was seen.  `outages_` maps the end of each
@@ -582,7 +585,9 @@ void ServiceRun::judge_end() {
   for (int i = 0; is_over_ && is_sound && i < cluster_->members(); ++i) {
     const NodeId id = sim::node_at(static_cast<unsigned>(i));
     if (cluster_->node(id) == nullptr || !cluster_->node(id)->is_ready()) continue;
-    if (const Replicator* const service = service_at(id)) service->check_state(Activity::kIdle);
+    // A machine may still work on a late copy of a command, or for a client that has given up.
+    if (service_at(id) != nullptr && servers_.at(id)->dispatcher().requests() == 0)
+      service_at(id)->check_state(Activity::kIdle);
   }
   if (is_over_ || cluster_->world().now() < waits_since_ + kAnswerMax) return;
   if (!lack.empty()) return give_up(kCompacts, lack);
