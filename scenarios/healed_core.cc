@@ -38,6 +38,8 @@ NodeSet draw_core_of_lists(const Cluster& cluster, const KeyedRandom& key) {
 
 NodeSet draw_core(const RunPlan& plan, const Cluster& cluster) {
   const KeyedRandom key = KeyedRandom(plan.world.seed).at("core");
+  // A stand-in, and then member 1 itself, may still have to recover, which takes all other members.
+  if (plan.cluster.stand_in_at != Duration()) return NodeSet::first(cluster.members());
   if (plan.cluster.newcomers != 0 || plan.cluster.clients.on != 0)
     return draw_core_of_lists(cluster, key);
   std::vector<NodeId> candidates;

@@ -273,9 +273,10 @@ void Cluster::begin_stand_in(NodeId id) {
 }
 
 void Cluster::step_stand_in(NodeId id) {
-  if (!context().can_step(id)) return;
-  bool goes_on = false;
-  world_.step(id, [&] { goes_on = machines_.running(id).process->step_stand_in(); });
+  // The stand-in shares the member's simulated machine, so it waits while that is paused.
+  bool goes_on = world_.up(id) && world_.paused(id);
+  if (context().can_step(id))
+    world_.step(id, [&] { goes_on = machines_.running(id).process->step_stand_in(); });
   if (goes_on)
     world_.at(world_.now() + MemberProcess::kStandInTick, [this, id] { step_stand_in(id); });
 }

@@ -154,10 +154,15 @@ void transform(RunPlan& plan,
   const auto applies = [&](std::string_view name, std::int64_t ppm) {
     return which == Transforms::kAll || sim::chance(key.at("share").at(name).draw(), ppm);
   };
+  const std::vector<sim::Fault> drawn = plan.faults;
   Transformation transformation(plan, leeway, fixed);
   if (applies("exchange", kExchangePpm)) transformation.exchange_faults(key.at("exchange"));
   if (applies("more", kMoreFaultsPpm)) transformation.add_faults(key.at("more"));
   if (applies("gap", kGapPpm)) transformation.insert_gap(key.at("gap"));
+  // A script's lower limit on events suits only its own faults.  After a gap, for example, a link
+  // can release thousands of frames.
+  if (plan.faults != drawn)
+    plan.liveness_events_max = std::max(plan.liveness_events_max, RunPlan().liveness_events_max);
 }
 
 }  // namespace holdfast::scenarios

@@ -50,6 +50,8 @@ std::optional<NodeId> DiskDamage::with_unfound_damage() const {
 }
 
 bool DiskDamage::may_lose(NodeId id) const {
+  // The stand-in costs member 1 its vote, so the cluster cannot afford to lose another disk.
+  if (context_.has_stand_in() && id != NodeId{1}) return false;
   // A log that initialises itself needs all of its first members for that.  Until each of them has
   // been up, no disk holds any data, so any disk may be wiped.
   const auto never_up = [&](NodeId each) {
@@ -66,7 +68,6 @@ bool DiskDamage::may_lose(NodeId id) const {
 // be, or where the disk is damaged already.  A fault whose `arg` is not 0 skips this rule.
 bool DiskDamage::may_damage(NodeId id, const sim::Fault& fault) const {
   if (disk(id) == nullptr) return false;
-  // The stand-in costs member 1 its vote, so the cluster cannot afford to lose another member's.
   if (context_.has_stand_in() && id != NodeId{1}) return false;
   return fault.arg != 0 || disk(id)->may_find_damage() || may_lose(id);
 }
