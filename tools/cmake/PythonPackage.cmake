@@ -1,17 +1,19 @@
-# The Debian package python3-holdfast, as the component `python`.  `cmake --install` leaves it out, because pip installs
-# real/python everywhere else.
+# The client for Python, as the component `python`: below the prefix of `cmake --install`, and as the Debian package
+# python3-holdfast.
 cmake_path(GET CMAKE_CURRENT_LIST_DIR PARENT_PATH python_tools)
-set(python_modules /usr/lib/python3/dist-packages)
-set(python_only COMPONENT python EXCLUDE_FROM_ALL)
+set(python_modules lib/python3/dist-packages)
 
-install(DIRECTORY ${python_tools}/../real/python/holdfast DESTINATION ${python_modules} ${python_only} PATTERN __pycache__ EXCLUDE)
+install(DIRECTORY ${python_tools}/../real/python/holdfast DESTINATION ${python_modules} COMPONENT python PATTERN __pycache__ EXCLUDE)
 # With this file pip knows that the package is installed.
-file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/python/PKG-INFO
-     CONTENT "Metadata-Version: 2.1\nName: holdfast\nVersion: ${PROJECT_VERSION}\n")
-install(FILES ${PROJECT_BINARY_DIR}/python/PKG-INFO DESTINATION ${python_modules}/holdfast-${PROJECT_VERSION}.egg-info ${python_only})
-install(FILES ${python_tools}/package/copyright DESTINATION /usr/share/doc/python3-holdfast ${python_only})
-install(FILES ${python_tools}/package/python/lintian-overrides DESTINATION /usr/share/lintian/overrides RENAME python3-holdfast
-        ${python_only})
+file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/python/PKG-INFO CONTENT "Metadata-Version: 2.1
+Name: holdfast
+Version: ${PROJECT_VERSION}
+Classifier: License :: OSI Approved :: Apache Software License
+")
+install(FILES ${PROJECT_BINARY_DIR}/python/PKG-INFO DESTINATION ${python_modules}/holdfast-${PROJECT_VERSION}.egg-info COMPONENT python)
+install(FILES ${python_tools}/package/copyright DESTINATION share/doc/python3-holdfast COMPONENT python)
+install(FILES ${python_tools}/package/python/lintian-overrides DESTINATION share/lintian/overrides RENAME python3-holdfast
+        COMPONENT python)
 
 list(APPEND CPACK_COMPONENTS_ALL python)
 set(CPACK_DEBIAN_PYTHON_PACKAGE_NAME python3-holdfast)

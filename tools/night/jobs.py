@@ -103,6 +103,8 @@ JOBS = (
         ("./dev test --night servers",),
         triggers=("tools/testing/exec/*", "tools/testing/posix/*", "tools/tests/servers/*",
                   "tools/examples/servers/*")),
+    Job("python", "the client for asyncio passes the other tests of the blocking client",
+        ("./dev test --night python",), triggers=("real/python/*", "tools/tests/python/*")),
     Job("ext4", "the simulated disk can lose all that a real ext4 loses; needs root",
         ("build/release/test/ext4_comparison 1 5000",),
         builds=("./dev build release ext4_comparison",),

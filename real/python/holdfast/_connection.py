@@ -6,6 +6,7 @@ use without harm.
 """
 
 import atexit
+import collections
 import contextlib
 import enum
 import functools
@@ -19,6 +20,7 @@ import grpc
 
 from ._certificates import Credentials
 from ._messages import CLASSES, PACKAGE, RESPONSES, STREAMS
+from ._waiting import Bell
 
 _CHANNEL_OPTIONS = [
     # Otherwise gRPC shares one connection, and its pause after failures, among all channels.
@@ -34,6 +36,8 @@ _CHANNEL_OPTIONS = [
     # The members' entry_bytes_max limits the size of responses.
     ("grpc.max_receive_message_length", -1),
 ]
+# gRPC at a member ends a larger request with a status that leaves its outcome unknown.
+_REQUEST_BYTES_MAX = 64 << 20
 # The kinds for statuses without a Failure.  The first three prove that nothing was done.
 _KIND_OF_STATUS = {
     grpc.StatusCode.UNIMPLEMENTED: "bad_request",
@@ -54,6 +58,12 @@ class Failed(Exception):
     def __init__(self, kind: str, text: str) -> None:
         super().__init__(text)
         self.failure = CLASSES["Failure"](kind=kind, text=text)
+
+    @staticmethod
+    def sent(failure: Any) -> "Failed":
+        failed = Failed(failure.kind, failure.text)
+        failed.failure.CopyFrom(failure)
+        return failed
 
     @staticmethod
     def of(error: Any) -> "Failed":
@@ -85,33 +95,51 @@ class Request(NamedTuple):
 class Exchange:
     """A request and its responses."""
 
-    def __init__(self, request: Request) -> None:
+    def __init__(self, request: Request, bell: Bell) -> None:
         self.request = request
         self.has_ended = False
+        # A watch is read all the time, and each response replaces the one before.
+        self._is_watch = request.method == "Watch"
         # Gets a response or a Failed.  A stream puts one after each want(), or None at its end.
-        self.arrived: queue.SimpleQueue[Any] = queue.SimpleQueue()
+        self.arrived: collections.deque[Any] = collections.deque(
+            maxlen=1 if self._is_watch else None)
         self._wanted: queue.SimpleQueue[bool] = queue.SimpleQueue()
+        self._bell = bell
 
     def want(self) -> None:
-        self._wanted.put(True)
+        if not self._is_watch:
+            self._wanted.put(True)
 
     def end(self) -> None:
         self.has_ended = True
         self._wanted.put(False)
 
-    def deliver(self, receive: Callable[[], Any]) -> None:
+    def put(self, response: Any) -> None:
+        self.arrived.append(response)
+        self._bell.ring()
+
+    def take(self) -> Any:
+        """Returns the response that has arrived, or raises its Failed."""
+        if isinstance(response := self.arrived.popleft(), Failed):
+            raise response
+        return response
+
+    def deliver(self, receive: Callable[[], Any]) -> bool:
+        """Returns whether more responses may follow."""
         try:
-            self.arrived.put(receive())
+            response = receive()
         except grpc.RpcError as error:
-            self.arrived.put(Failed.of(error))
+            response = Failed.of(error)
         except (ValueError, grpc.FutureCancelledError):
             # gRPC raises the first one if the channel has been closed.
-            self.arrived.put(Failed("broken", "the connection is closed"))
+            response = Failed("broken", "the connection is closed")
+        self.put(response)
+        return response is not None and not isinstance(response, Failed)
 
     def deliver_stream(self, call: Any) -> None:
         """Needs a thread of its own, because gRPC's iterator has no time limit."""
-        while self._wanted.get():
-            self.deliver(lambda: next(call, None))
+        while (self._is_watch or self._wanted.get()) and self.deliver(lambda: next(call, None)):
+            pass
 
 
 class Connection:
@@ -133,13 +161,17 @@ class Connection:
         self.thread.start()
 
     @contextlib.contextmanager
-    def exchange(self, request: Request) -> Iterator[Exchange]:
+    def exchange(self, request: Request, bell: Bell) -> Iterator[Exchange]:
         """Sends the request, and cancels it when the block ends."""
-        exchange = Exchange(request)
+        exchange = Exchange(request, bell)
         try:
-            self._jobs.put(functools.partial(self._start, exchange))
-            if self.is_closed:
-                exchange.arrived.put(Failed("broken", "the connection is closed"))
+            if (size := len(request.message)) > _REQUEST_BYTES_MAX:
+                exchange.put(Failed("too_large", f"the request has {size} bytes, and no member "
+                                                 "takes more than 64 MiB; split it"))
+            else:
+                self._jobs.put(functools.partial(self._start, exchange))
+                if self.is_closed:
+                    exchange.put(Failed("broken", "the connection is closed"))
             yield exchange
         finally:
             exchange.end()
@@ -183,7 +215,7 @@ class Connection:
 
     def _start(self, exchange: Exchange) -> None:
         if not self.endpoints:
-            return exchange.arrived.put(Failed("unreachable", self._why_unreachable))
+            return exchange.put(Failed("unreachable", self._why_unreachable))
         # The caller may have given up during the look-up.
         if exchange.has_ended:
             return None

@@ -10,9 +10,8 @@ from typing import Any
 from ._certificates import Certificates, Credentials
 from ._connection import Connection, Exchange, Failed, Lane, Request
 from ._results import Error
+from ._waiting import Bell
 
-# gRPC at a member ends a larger request with a status that leaves its outcome unknown.
-_REQUEST_BYTES_MAX = 64 << 20
 # The id of the process that has made a call: this one, or one that it was forked from.
 _callers: set[int] = set()
 
@@ -130,19 +129,16 @@ class Machines:
                        for member in (*listed.members, *listed.goal)}
             self._listed = {member: address for member, address in members.items() if address}
 
-    def exchange(self, machine: Machine, lane: Lane, request: Any,
-                 timeout: float) -> contextlib.AbstractContextManager[Exchange]:
+    def exchange(self, machine: Machine, lane: Lane, request: Any, timeout: float,
+                 bell: Bell) -> contextlib.AbstractContextManager[Exchange]:
         """Sends a request to the method that its type is named after."""
         self.require_open()
         message = request.SerializeToString()
-        if len(message) > _REQUEST_BYTES_MAX:
-            raise Failed("too_large", f"the request has {len(message)} bytes, and no member takes "
-                                      "more than 64 MiB; split it")
         metadata = [("holdfast-cluster", str(self.cluster))] if self.cluster else []
         # gRPC's deadline overflows for very long times.
         limit = timeout if timeout < 1e8 else None
         method = request.DESCRIPTOR.name.removesuffix("Request")
-        return machine.connection.exchange(Request(lane, method, message, limit, metadata))
+        return machine.connection.exchange(Request(lane, method, message, limit, metadata), bell)
 
     def close(self) -> None:
         """Takes no lock, because in the child of a fork a thread that is gone may hold it."""

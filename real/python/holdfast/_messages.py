@@ -17,17 +17,28 @@ FIELDS: dict[str, dict[int, str]] = {
     "Key": {1: "uint64 client", 2: "uint64 sequence"},
     "AppendRequest": {1: "bytes entry", 2: "Key key", 3: "optional uint64 after"},
     "AppendResponse": {1: "uint64 position"},
+    "AppendStreamRequest": {1: "repeated AppendRequest entries"},
+    "AppendResult": {1: "uint64 position", 2: "Failure failure"},
+    "AppendStreamResponse": {1: "repeated AppendResult results"},
     "SubmitRequest": {1: "bytes command", 2: "Key key", 3: "optional uint64 after"},
     "SubmitResponse": {1: "uint64 position", 3: "bytes answer"},
     "QueryRequest": {1: "bytes question", 2: "bool stale"},
     "QueryResponse": {1: "uint64 position", 2: "uint64 cluster", 3: "bytes answer"},
     "WatchRequest": {1: "bytes question", 2: "QueryResponse previous"},
+    "ChangesRequest": {1: "uint64 from"},
+    "DumpRequest": {},
+    "Event": {1: "uint64 position", 2: "bytes event"},
+    "EventPage": {1: "repeated Event events", 2: "uint64 next"},
     "ReadRequest": {1: "optional uint64 from", 2: "optional uint64 to", 3: "int32 level",
                     5: "optional uint64 since_ms", 6: "bool accept_gap"},
     "TailRequest": {1: "optional uint64 from", 2: "optional uint64 since_ms",
                     3: "bool accept_gap"},
     "Entry": {1: "uint64 position", 2: "bytes entry", 3: "Key key", 4: "uint64 time_ms"},
     "Page": {1: "repeated Entry entries", 2: "uint64 next"},
+    "TruncateRequest": {1: "uint64 to"},
+    "TruncateResponse": {},
+    "HoldRequest": {1: "string name", 2: "optional uint64 from"},
+    "HoldResponse": {},
     "CatchUpRequest": {},
     "CatchUpResponse": {1: "optional uint64 upto"},
     "StatusRequest": {},
@@ -46,9 +57,12 @@ FIELDS: dict[str, dict[int, str]] = {
 RESPONSES = {
     "Append": "AppendResponse", "Submit": "SubmitResponse", "Query": "QueryResponse",
     "CatchUp": "CatchUpResponse", "Status": "StatusResponse", "Members": "MembersResponse",
-    "Read": "Page", "Tail": "Page", "Watch": "QueryResponse",
+    "Truncate": "TruncateResponse", "Hold": "HoldResponse", "AppendStream": "AppendStreamResponse",
+    "Read": "Page", "Tail": "Page", "Watch": "QueryResponse", "Changes": "EventPage",
+    "Dump": "EventPage",
 }
-STREAMS = {"Read", "Tail", "Watch"}
+# AppendStream gets one request here, and so has one response.
+STREAMS = {"Read", "Tail", "Watch", "Changes", "Dump"}
 
 
 def _describe(message: Any, number: int, declaration: str) -> None:

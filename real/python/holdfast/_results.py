@@ -26,6 +26,20 @@ class Answer(NamedTuple):
     data: bytes
 
 
+class Event(NamedTuple):
+    """What the command at `position` has emitted.  In a dump, that is the last command."""
+
+    position: int
+    data: bytes
+
+
+class EventPage(NamedTuple):
+    """All events of some commands, and the position from which changes() goes on."""
+
+    events: list[Event]
+    next: int
+
+
 class Error(Exception):
     """The base of this package's exceptions.  The first argument is the text for people."""
 
@@ -38,7 +52,7 @@ class ConfigError(Error):
 
 
 class Unavailable(Error):
-    """No machine has served the call in time.  A write has written nothing, and never will."""
+    """No machine has served the call in time.  An append or a command will never take effect."""
 
 
 class Refused(Error):
@@ -53,9 +67,9 @@ class Refused(Error):
 
 
 class Truncated(Refused):
-    """The next entry of a reader is gone, by a truncation or a restore.
+    """The next entry or event of a reader is gone, by a truncation or a restore.
 
-    `begin` is the first position from which the reader can go on.
+    A reader of entries can go on from `begin`.  A reader of events starts again with dump().
     """
 
     def __init__(self, text: str, begin: int) -> None:
@@ -77,3 +91,18 @@ class OutcomeUnknown(Error):
         self.key = key
         self.after = after
         self.too_old = too_old
+
+
+class Incomplete(Error):
+    """Some writes of append_many() or submit_many() have failed, or entries are out of order.
+
+    `outcomes` has, for each write, its position or Answer, or the Error that a call for that write
+    alone would have raised.
+    """
+
+    def __init__(self, text: str, outcomes: list[int | Answer | Error]) -> None:
+        super().__init__(text, outcomes)
+        self.outcomes = outcomes
+
+    def __repr__(self) -> str:
+        return f"Incomplete({self.args[0]!r})"

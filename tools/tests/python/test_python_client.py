@@ -1,156 +1,27 @@
-"""The Python client calls real members, while they and their links fail."""
+"""Both Python clients call real members, while they and their links fail."""
 
 import codecs
-import concurrent.futures
 import contextlib
-import itertools
 import os
 import pathlib
-import queue
 import re
 import subprocess
 import sys
-import threading
 import time
 
 import pytest
 
 import holdfast
+from both_clients_testing import KINDS
 from cluster_testing import PATIENCE, wait_until
-from links import Links
+from machines_testing import BRIEF, LONG, data_of, transfer, write_during_faults
 from page_testing import ROOT, blocks_of
 from ports import free_ports
-from service_cluster import WAIT, Service
+from service_cluster import WAIT
 from serving import lines_of
 from slow_proxy import SlowProxy
 
 pytestmark = pytest.mark.real
-# With this `silence` a client leaves a member soon.
-BRIEF = 0.6
-# With this one it sends no checks between the steps of a test, and waits for every answer.
-LONG = 10 * PATIENCE
-
-
-class ClientLinks(Links):
-    """The link (0, N) leads from clients to the gRPC port of member N."""
-
-    def lose_answers(self, pairs):
-        self._with(pairs, lambda link: link.passes[1].clear())
-
-    def close(self):
-        # The tasks of a link that is held would never end.
-        self.mend(self.of(0))
-        super().close()
-
-
-class Machines(Service):
-    """Members of the ledger, or of a plain log.  Clients call member 1 first."""
-
-    def __init__(self, programs, folder, stack):
-        super().__init__(str(programs), folder)
-        self.stack = stack
-        stack.callback(self.kill_all)
-
-    def found_log(self):
-        self.program = self.programs / "holdfastd"
-        self.found()
-
-    def behind_proxies(self):
-        """Returns the gRPC port that clients call, and the one that listens, for each member."""
-        port = "grpc_address"
-        for member, own in zip(self.members, free_ports(len(self.members))):
-            self.listens[member][port] = own
-        return {m: (self.called[m][port], self.listens[m][port]) for m in self.members}
-
-    def links(self):
-        ports = self.behind_proxies()
-        links = ClientLinks({(0, m): ports[m][0] for m in ports}, {m: ports[m][1] for m in ports})
-        return self.stack.enter_context(contextlib.closing(links))
-
-    def client(self, **options):
-        return self.stack.enter_context(holdfast.Client.open(self.client_config, **options))
-
-    def client_at(self, machine, **options):
-        client = holdfast.Client(self.address(machine, "grpc_address"), **options)
-        return self.stack.enter_context(client)
-
-    def hand_over(self, member):
-        wait_until(lambda: self.attempt("hand-over", "--to", member).returncode == 0
-                   and self.leader() == member, f"member {member} coordinates", self)
-
-    def in_background(self, function, *arguments, **options):
-        pool = concurrent.futures.ThreadPoolExecutor(1)
-        self.stack.callback(pool.shutdown, wait=False)
-        return pool.submit(function, *arguments, **options)
-
-    def follow(self, generator):
-        """Returns a function that gives the generator's next item, or raises its exception."""
-        items = queue.SimpleQueue()
-
-        def take_all():
-            try:
-                for item in generator:
-                    items.put(item)
-            except Exception as error:
-                items.put(error)
-
-        def take():
-            if isinstance(item := items.get(timeout=PATIENCE), Exception):
-                raise item
-            return item
-
-        self.in_background(take_all)
-        return take
-
-
-@pytest.fixture
-def machines(programs, tmp_path):
-    with contextlib.ExitStack() as stack:
-        yield Machines(programs, tmp_path, stack)
-
-
-def transfer(name):
-    return f"transfer {name} bank shop 1".encode()
-
-
-def data_of(entries):
-    return [entry.data for entry in entries]
-
-
-def write_during_faults(machines, write):
-    """Four threads call write(name) while members fail.  Returns the results by name."""
-    results, stop = {}, threading.Event()
-
-    def work(thread):
-        for number in itertools.count():
-            if stop.wait(0.005):
-                return
-            results[f"{thread}-{number}"] = write(f"{thread}-{number}")
-
-    def await_progress():
-        wanted = len(results) + 20
-        wait_until(lambda: len(results) >= wanted or any(done.done() for done in workers),
-                   "writes go on", machines)
-
-    workers = [machines.in_background(work, thread) for thread in range(4)]
-    try:
-        await_progress()
-        machines.hand_over(machines.leader() % 3 + 1)
-        for member, end in ((1, machines.kill), (2, machines.stop)):
-            await_progress()
-            end(member)
-            await_progress()
-            machines.up(member)
-        machines.hand_over(3)
-        machines.pause([3])
-        await_progress()
-        machines.resume([3])
-        await_progress()
-    finally:
-        stop.set()
-    for worker in workers:
-        worker.result(PATIENCE)
-    return results
 
 
 def test_each_entry_is_appended_and_followed_once_under_faults(machines):
@@ -160,7 +31,7 @@ def test_each_entry_is_appended_and_followed_once_under_faults(machines):
     positions = write_during_faults(
         machines, lambda name: client.append(name.encode(), timeout=PATIENCE))
     client.append(b"end", timeout=PATIENCE)
-    entries = list(client.read(timeout=PATIENCE))
+    entries = list(client.read(batch_timeout=PATIENCE))
     assert [(entry.position, entry.data.decode()) for entry in entries[:-1]] == sorted(
         (position, name) for name, position in positions.items())
     assert [followed() for _ in entries] == entries
@@ -183,7 +54,7 @@ def test_each_command_is_applied_once_under_faults(machines):
 def test_ranges_truncation_and_keys_of_a_log(machines):
     machines.found_log()
     client = machines.client(silence=LONG)
-    assert list(client.read(timeout=PATIENCE)) == []
+    assert list(client.read(batch_timeout=PATIENCE)) == []
     key = holdfast.Key(7, 1)
     first = client.append(b"\0\xff", key=key, timeout=PATIENCE)
     time.sleep(0.01)
@@ -206,12 +77,19 @@ def test_ranges_truncation_and_keys_of_a_log(machines):
         assert refusal.value.kind == kind
 
     # A quiet log is no outage.
-    followed = machines.follow(machines.client().tail(timeout=4))
+    followed = machines.follow(machines.client().tail(outage_timeout=4))
     time.sleep(4.5)
     other = machines.client()
     begin = [other.append(b"more", timeout=PATIENCE) for _ in range(3)][-1]
     assert data_of(followed() for _ in range(3)) == [b"more"] * 3
-    machines.run("truncate", "--to", begin, *WAIT)
+    other.set_hold("reader", second, timeout=PATIENCE)
+    assert machines.holds() == {"reader": second}
+    with pytest.raises(holdfast.Refused, match="the reader reader holds"):
+        other.truncate(begin, timeout=PATIENCE)
+    other.release_hold("reader", timeout=PATIENCE)
+    other.truncate(begin, timeout=PATIENCE)
+    with pytest.raises(holdfast.Truncated):
+        other.set_hold("reader", second, timeout=PATIENCE)
     machines.run("catchup", *WAIT)
     # The client's `after` is truncated now, but no attempt has written, so it takes a newer one.
     client.append(b"last")
@@ -298,7 +176,7 @@ def test_slow_transfers_are_not_repeated(machines):
         proxy.rate = len(entry) / 2.5
     client = machines.client(silence=2)
     client.append(entry, timeout=PATIENCE)
-    assert data_of(client.read(timeout=PATIENCE)) == [entry]
+    assert data_of(client.read(batch_timeout=PATIENCE)) == [entry]
     for direction in ("forth", "back"):
         assert len(entry) < sum(proxy.count(direction) for proxy in proxies) < 1.3 * len(entry)
 
@@ -418,7 +296,7 @@ def test_client_follows_replaced_members(machines):
     # Both clients know only member 1, and nothing but the list of members names machine 4.
     writer, reader = (machines.client_at(1, silence=BRIEF) for _ in range(2))
     fixed = machines.client_at(1, follow_members=False)
-    followed = machines.follow(reader.tail(timeout=PATIENCE))
+    followed = machines.follow(reader.tail(outage_timeout=PATIENCE))
     writer.append(b"before", timeout=PATIENCE)
     assert lines_of(machines.called[4]) not in machines.config(1).read_text()
     machines.up(4)
@@ -437,7 +315,7 @@ def test_client_follows_replaced_members(machines):
     writer.append(b"after", timeout=PATIENCE)
     assert data_of(followed() for _ in range(3)) == [b"before", b"between", b"after"]
     with pytest.raises(holdfast.Unavailable):
-        list(fixed.read(timeout=0.3))
+        list(fixed.read(batch_timeout=0.3))
 
 
 def start_with_tls(shell, daemon, *flags):
@@ -450,17 +328,19 @@ def start_with_tls(shell, daemon, *flags):
     return shell.folder / "orders"
 
 
-def test_tls_with_roles(shell):
+@pytest.mark.parametrize("kind", KINDS)
+def test_tls_with_roles(shell, kind):
     folder = start_with_tls(shell, "holdfastd", "--client writer:append", "--client reader:read")
     writing, reading = folder / "client-writer", folder / "client-reader"
     # As an editor on Windows saves them.
     for file in reading.iterdir():
         file.write_bytes(codecs.BOM_UTF8 + file.read_bytes().replace(b"\n", b"\r\n"))
-    with holdfast.Client.open(writing) as writer, holdfast.Client.open(reading) as reader:
-        news = reader.tail(timeout=PATIENCE)
+    with KINDS[kind].open(writing) as writer, KINDS[kind].open(reading) as reader:
+        news = reader.tail(outage_timeout=PATIENCE)
         writer.append(b"paid", timeout=PATIENCE)
         assert next(news).data == b"paid" and data_of(reader.read()) == [b"paid"]
-        for call in (lambda: reader.append(b"no"), lambda: list(writer.read()), writer.tail):
+        for call in (lambda: reader.append(b"no"), lambda: list(writer.read()), writer.tail,
+                     lambda: reader.append_many([b"no"] * 3), lambda: writer.truncate(1)):
             with pytest.raises(holdfast.Refused) as refusal:
                 call()
             assert refusal.value.kind == "not_allowed"
@@ -470,15 +350,16 @@ def test_tls_with_roles(shell):
     wrong = holdfast.Tls(folder / "authorities/clients.pem", *own)
     for tls, error, text in ((None, holdfast.Unavailable, "TLS settings"),
                              (wrong, holdfast.ConfigError, "refuses the machine's certificate")):
-        with holdfast.Client(address, tls=tls) as stranger:
+        with KINDS[kind](address, tls=tls) as stranger:
             with pytest.raises(error, match=text):
                 stranger.append(b"no", timeout=PATIENCE if tls else 0.3)
 
 
 @pytest.mark.parametrize("block, daemon, expected", [
     (0, "bin/holdfastd", r"(\d+) b'hello'\n\d+ b'news'\n"),
-    (1, "test/test_ledger", r"b'1'\nb'alice -5\\nbob 5\\n'\nb'alice -5\\nbob 5\\n'\n")],
-    ids=["log", "service"])
+    (1, "test/test_ledger", r"b'1'\nb'alice -5\\nbob 5\\n'\nb'alice -5\\nbob 5\\n'\n"),
+    (2, "bin/holdfastd", r"b'one'\nb'two'\n")],
+    ids=["log", "service", "asyncio"])
 def test_code_of_the_page(shell, programs, block, daemon, expected):
     start_with_tls(shell, programs.parent / daemon)
     page = (ROOT / "docs/program/python.md").read_text()

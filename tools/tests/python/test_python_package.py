@@ -10,13 +10,14 @@ import re
 import shutil
 import subprocess
 import sys
-import tomllib
 
 import pytest
 from google.protobuf import descriptor_pb2
 
 import holdfast
+from both_clients_testing import KINDS
 from holdfast import _messages
+from holdfast._calls import Calls
 from ports import free_ports
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
@@ -34,21 +35,23 @@ def run(*command, **options):
 def check_installed(folder):
     assert {file.name for file in (folder / "holdfast").iterdir() if file.is_file()} == SOURCES
     program = ("import holdfast, importlib.metadata as known\n"
-               "print(holdfast.__file__, known.version('holdfast'))")
+               "print(holdfast.__file__, holdfast.__version__, known.version('holdfast'))\n"
+               "assert 'Apache' in str(known.metadata('holdfast').get_all('Classifier'))")
     printed = run(sys.executable, "-B", "-c", program, cwd=folder)
-    assert printed.split() == [str(folder / "holdfast/__init__.py"), VERSION]
+    assert printed.split() == [str(folder / "holdfast/__init__.py"), VERSION, VERSION]
 
 
 def test_pip_installs_the_folder(tmp_path):
     # pip writes into the folder that it installs.
     source = shutil.copytree(ROOT / "real/python", tmp_path / "source")
-    assert tomllib.loads((source / "pyproject.toml").read_text())["project"]["version"] == VERSION
     run(sys.executable, "-m", "pip", "install", "--no-index", "--no-build-isolation", "--no-deps",
         "--target", tmp_path / "site", source)
     check_installed(tmp_path / "site")
+    (licence,) = (tmp_path / "site").glob("*.dist-info/**/LICENSE")
+    assert licence.read_text() == (ROOT / "LICENSE").read_text()
 
 
-def test_debian_package(tmp_path):
+def test_cmake_installs_it_and_makes_the_debian_package(tmp_path):
     """package_test.py checks that the real build makes it beside the other packages."""
     (tmp_path / "CMakeLists.txt").write_text(f"""
         cmake_minimum_required(VERSION 3.25)
@@ -61,6 +64,9 @@ def test_debian_package(tmp_path):
         include(CPack)
     """)
     run("cmake", "-G", "Ninja", "-S", tmp_path, "-B", tmp_path / "build")
+    run("cmake", "--install", tmp_path / "build", "--prefix", tmp_path / "prefix")
+    check_installed(tmp_path / "prefix/lib/python3/dist-packages")
+    assert "Apache" in (tmp_path / "prefix/share/doc/python3-holdfast/copyright").read_text()
     run("cpack", cwd=tmp_path / "build")
     package = tmp_path / f"build/python3-holdfast_{VERSION}_all.deb"
     assert "python3-grpcio" in run("dpkg-deb", "-f", package, "Depends")
@@ -87,7 +93,7 @@ def test_messages_agree_with_the_proto_file(tmp_path):
     for name, response in _messages.RESPONSES.items():
         assert methods[name].input_type == f".{_messages.PACKAGE}.{name}Request"
         assert methods[name].output_type == f".{_messages.PACKAGE}.{response}"
-        assert methods[name].server_streaming == (name in _messages.STREAMS)
+        assert methods[name].server_streaming == (name in {*_messages.STREAMS, "AppendStream"})
 
 
 def test_protoc_generates_go(tmp_path):
@@ -140,24 +146,43 @@ def test_mistakes_in_files_are_named(programs, tmp_path, monkeypatch):
     assert f"id = {holdfast.Client.open().cluster} " in good
 
 
-def test_mistakes_in_calls_are_named():
+def test_both_clients_have_the_same_calls():
+    def calls_of(client):
+        return {name: call.__wrapped__ for name, call in vars(client).items() if name[0] != "_"}
+
+    assert calls_of(holdfast.Client) == calls_of(holdfast.AsyncClient) == {
+        name: call for name, call in vars(Calls).items() if name[0] != "_"}
+
+
+@pytest.mark.parametrize("kind", KINDS)
+def test_mistakes_in_calls_are_named(kind):
     for addresses in ([], "db1", "http://db1:7301", ["db1:7301", 7302]):
         with pytest.raises(holdfast.ConfigError, match="address"):
-            holdfast.Client(addresses)
+            KINDS[kind](addresses)
     address = f"127.0.0.1:{free_ports(1)[0]}"
-    client = holdfast.Client(address)
-    with pytest.raises(TypeError, match="`data` must be bytes, not str"):
-        client.append("text")
+    client = KINDS[kind](address)
+    for call, pattern in ((lambda: client.append("text"), "`data` must be bytes, not str"),
+                          (lambda: client.append_many(b"one"), "must be a list of bytes"),
+                          (lambda: client.append_many([b"", "two"]), r"`entries\[1\]` must be"),
+                          (lambda: client.watch(b"", timeout=1), "argument 'timeout'")):
+        with pytest.raises(TypeError, match=pattern):
+            call()
+    keys = [holdfast.Key(1, 1), holdfast.Key(1, 2)]
     for call, pattern in ((lambda: client.append(b"", after=1), "`after` needs `key`"),
                           (lambda: client.submit(b"", key=holdfast.Key(0, 0)), "means no key"),
                           (lambda: client.query(b"", timeout=0), "`timeout` must be"),
                           (lambda: client.read(1, accept_gap=True), "needs `since_ms`"),
+                          (lambda: client.append_many([b""], keys=keys), "one for each write"),
+                          (lambda: client.submit_many([b"", b""], keys=keys), "same `client`"),
+                          (lambda: client.changes(0, outage_timeout=0), "`outage_timeout` must"),
                           (lambda: client.read(-1), "`start` must be"),
                           (lambda: client.tail(1, since_ms=1), "only one of them")):
         with pytest.raises(ValueError, match=pattern):
             call()
     # Nothing was sent, so the outcome of the append is known.
-    for call in (lambda: client.append(b"", timeout=0.3), lambda: client.tail(1, timeout=0.3)):
+    for call in (lambda: client.append(b"", timeout=0.3),
+                 lambda: client.append_many([b""] * 5000, batch_timeout=0.3),
+                 lambda: client.tail(1, outage_timeout=0.3)):
         with pytest.raises(holdfast.Unavailable, match=f"(?s)holdfast status.*{address}: "):
             call()
     client.close()
@@ -167,6 +192,7 @@ def test_mistakes_in_calls_are_named():
 
 def test_errors_can_pass_between_processes():
     for error in (holdfast.Refused("text", "too_large"), holdfast.Truncated("text", 7),
-                  holdfast.OutcomeUnknown("text", holdfast.Key(1, 2), 3, False)):
+                  holdfast.OutcomeUnknown("text", holdfast.Key(1, 2), 3, False),
+                  holdfast.Incomplete("text", [1, 2])):
         copy = pickle.loads(pickle.dumps(error))
         assert (type(copy), str(copy), vars(copy)) == (type(error), "text", vars(error))

@@ -51,7 +51,7 @@ def test_a_fork_before_the_first_call_works(program):
             sys.exit(0)
         assert os.wait()[1] == 0
         client.append(b"parent", timeout=PATIENCE)
-        print(len({each.key for each in client.read(timeout=PATIENCE)}))
+        print(len({each.key for each in client.read(batch_timeout=PATIENCE)}))
     """) == "6\n"
 
 
@@ -150,6 +150,6 @@ def test_a_signal_handler_may_call_the_client(program):
         handle()
         while len(positions) < 500:
             positions.append(client.append(b"loop", timeout=PATIENCE))
-        stored = [each.position for each in client.read(timeout=PATIENCE)]
+        stored = [each.position for each in client.read(batch_timeout=PATIENCE)]
         print(sorted(positions) == stored[1:])
     """) == "True\n"

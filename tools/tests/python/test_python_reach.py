@@ -9,6 +9,7 @@ import pytest
 import holdfast
 from applied import Applied
 from cluster_testing import PATIENCE
+from holdfast._call import Call
 from ports import free_ports
 
 
@@ -68,7 +69,7 @@ def test_members_may_share_a_certificate_as_pods_do(shell, monkeypatch):
     addresses = [f"t-{n}.pods.invalid:{pods.port + 204 + n}" for n in range(3)]
     with holdfast.Client(addresses, tls=holdfast.Tls(*files), follow_members=False) as client:
         position = client.append(b"x", timeout=PATIENCE)
-        assert next(client.read(position, timeout=PATIENCE)).data == b"x"
+        assert next(client.read(position, batch_timeout=PATIENCE)).data == b"x"
 
 
 def test_an_ipv6_address_may_have_any_form(shell):
@@ -104,12 +105,12 @@ def test_a_client_of_another_authority_is_told_so(secured):
     secured.stop("t-3")
     with holdfast.Client.open(secured.folder / "t/client") as client:
         with pytest.raises(holdfast.ConfigError, match="refuses this client's certificate"):
-            client.tail(timeout=PATIENCE)
+            client.tail(outage_timeout=PATIENCE)
 
 
 def test_pauses_grow_during_an_outage(monkeypatch):
     clock, pauses = time.monotonic, []
-    monkeypatch.setattr(time, "sleep", pauses.append)
+    monkeypatch.setattr(Call, "_pause", lambda _, seconds: pauses.append(seconds) or ())
     monkeypatch.setattr(time, "monotonic", lambda: clock() + sum(pauses))
     with holdfast.Client(f"127.0.0.1:{free_ports(1)[0]}") as client:
         with pytest.raises(holdfast.Unavailable):

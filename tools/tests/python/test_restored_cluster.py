@@ -1,58 +1,13 @@
 """Clients keep running, with the files that they have, while a restore replaces their cluster."""
 
-import json
-import signal
 import subprocess
 
 import pytest
 
 import holdfast
-from cluster_testing import ALL, DONE, PATIENCE, REFUSED, await_members, wait_until
-
-WAIT = ("--deadline", f"{PATIENCE}s")
-
-
-class Restore:
-    """Restores a backup by hand onto the cluster's own machines."""
-
-    def __init__(self, cluster):
-        self.cluster, self.old = cluster, cluster.id()
-        self.old_file = cluster.folder / "old.toml"
-        self.old_file.write_text(cluster.client_config.read_text())
-        self.backup = cluster.folder / "backup"
-        self.must("backup", "--output", self.backup, *WAIT)
-        self.new = None
-
-    def must(self, *arguments, config=None):
-        result = self.cluster.call(*arguments, config=config)
-        assert result.returncode == DONE, result.stderr
-        return result.stdout
-
-    def start_on_trial(self):
-        cluster = self.cluster
-        said = subprocess.run(
-            [cluster.programs / "holdfast", "check-backup", self.backup, "--json"],
-            check=True, capture_output=True)
-        self.new = int(json.loads(said.stdout)["restored_cluster"])
-        cluster.stop_all()
-        for file in (*map(cluster.config, ALL), cluster.client_config):
-            file.write_text(file.read_text().replace(f"id = {self.old}\n", f"id = {self.new}\n"))
-        for member in ALL:
-            cluster.data(member).rename(cluster.folder / f"old{member}")
-            self.edit(member, "[cluster]\n", "[cluster]\non_trial = true\n")
-            self.must("restore", "--input", self.backup, "--never-started",
-                      config=cluster.config(member))
-        cluster.start_all()
-        await_members(cluster)
-
-    def edit(self, member, old, new):
-        file = self.cluster.config(member)
-        file.write_text(file.read_text().replace(old, new))
-
-    def commit(self, key):
-        for member in ALL:
-            self.edit(member, "on_trial = true", key)
-            self.cluster.processes[member].send_signal(signal.SIGHUP)
+from cluster_testing import DONE, PATIENCE, REFUSED, wait_until
+from machines_testing import Restore
+from service_cluster import WAIT
 
 
 @pytest.fixture
@@ -84,7 +39,7 @@ def test_running_clients_go_on_at_the_heir(cluster, running):
         restore = Restore(cluster)
         writer = running("writer", restore.old_file, "append", *WAIT)
         ahead = running("ahead", restore.old_file, "tail", "--from", str(kept))
-        behind, lost = client.tail(kept, timeout=PATIENCE), client.tail(kept, timeout=PATIENCE)
+        behind, lost = (client.tail(kept, outage_timeout=PATIENCE) for _ in range(2))
         assert next(behind).data == b"kept"
         print("lost", file=writer.stdin, flush=True)
         assert [next(lost).data, next(lost).data] == [b"kept", b"lost"]
