@@ -181,6 +181,16 @@ TEST(Transforms, AGapLiesInsideAFaultAndHasNoOperations) {
   }
 }
 
+// The simulator's own devices, such as a stand-in, must not assume the faults of their script.
+TEST(Transforms, RaiseNoFalseAlarmInScripts) {
+  for (const char* const name : {"stand_in", "last_witness", "first_start_lost_disk"}) {
+    Player player({.scenario = scenarios::find_scenario(name), .settings = {{"transform", "all"}}},
+                  Repeats::kNone);
+    for (const std::uint64_t seed : {200003, 200014, 200019, 200022, 200036, 200046})
+      EXPECT_EQ(player.play(seed, {}).exit_code(), kExitPassed) << name << " " << seed;
+  }
+}
+
 TEST(Transforms, RespectTheUsersSettings) {
   std::set<sim::FaultClass> classes;
   for (std::uint64_t seed = 1; seed <= 200; ++seed) {
