@@ -62,7 +62,9 @@ def found_and_shrunk(line, folder, code, *words, **variables):
 
 def c_raft(folder):
     type_page(folder)
-    found_and_shrunk("run --with snapshots --with assign", folder, 10, "in membershipRollback",
+    # The library has several bugs, and this one must be the first that is found.
+    found_and_shrunk("run --with snapshots --with assign --set transform=none", folder, 10,
+                     "in membershipRollback",
                      r">.* frame delivered +append\?", r"\*.* fails")
 
 
@@ -230,7 +232,8 @@ def changed_library(folder):
 def damage(folder):
     """The short report shows what the faults did to the files."""
     for seed in (4, 13, 19):
-        told = run(f"run crashes --seed {seed} --seeds 1 --no-shrink", folder, 12)
+        told = run(f"run crashes --seed {seed} --seeds 1 --no-shrink --set transform=none",
+                   folder, 12)
         key = re.search(r"at key (\w)", told)[1]
         check(re.search(f"/{key}.* not synced", told), f"the lost file is named:\n{told}")
     run("run errors --seed 1 --seeds 300 --shrink", folder, 12, r"look_up +/\w: EIO",
