@@ -347,7 +347,7 @@ class TestReader final : public real::ConfigReader {
     const toml::table* const nodes = table("nodes", Need::kRequired);
     if (nodes == nullptr) return;
     enter("nodes");
-    known(*nodes, {"after_faults", "count", "first", "run", "signals", "wrong"});
+    known(*nodes, {"after_faults", "count", "first", "kill_children", "run", "signals", "wrong"});
     test_.program.nodes = count(*nodes, "count", 6, 1);
     test_.first = commands(*nodes, "first", kMachinePlaceholders, Need::kOptional);
     if (const toml::array* const run = array(*nodes, "run", kCommandType, Need::kRequired))
@@ -355,6 +355,7 @@ class TestReader final : public real::ConfigReader {
     test_.wrong_for_server = statuses(*nodes, "wrong");
     test_.wrong_for_server.insert(128 + SIGPIPE);
     read_after_faults(*nodes);
+    test_.program.kills_children = flag(*nodes, "kill_children").value_or(true);
     if (!nodes->contains("signals")) test_.program.signals = {SIGTERM};
     for_each<std::string>(
         *nodes, "signals", R"(a list such as ["TERM", "HUP"])", [&](const std::string& name) {

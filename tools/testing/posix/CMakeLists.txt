@@ -10,6 +10,7 @@ holdfast_layer(posix
     kernel/files/disk_file.h
     kernel/files/file_calls.h kernel/files/inode.h kernel/files/mappings.h kernel/files/name_calls.h
     kernel/files/paths.h kernel/files/real_files.h
+    kernel/hosts.h kernel/shared_heap.h kernel/files/memory_folder.h kernel/files/segments.h
   SOURCES durability.cc kernel.cc launcher.cc loader.cc machine_process.cc process_calls.cc program_subject.cc
     remote_files.cc remote_process.cc kernel/call_names.cc kernel/channel.cc kernel/descriptors.cc kernel/elf_file.cc
     kernel/library_hooks.cc kernel/machine_calls.cc kernel/memory.cc kernel/pipes.cc kernel/polling.cc
@@ -18,5 +19,6 @@ holdfast_layer(posix
     kernel/files/file_calls.cc
     kernel/files/inode.cc kernel/files/mappings.cc kernel/files/name_calls.cc kernel/files/paths.cc
     kernel/files/real_files.cc
+    kernel/hosts.cc kernel/shared_heap.cc kernel/files/memory_folder.cc kernel/files/segments.cc
   DEPS sim_own
   LIBS Boost::context fmt::fmt)

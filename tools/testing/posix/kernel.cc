@@ -21,15 +21,11 @@ constexpr int kSystemCallCost = 10;
 constexpr int kAheadParts = 50;
 
 const char* advice_for(const SystemCall& call, const Process& process) {
-  const bool is_fork = name_of(call) == "fork";
-  if (!process.is_first() && is_fork)
-    return "The program needs fork(), but a machine has one address space.  Turn off the feature "
-           "that\n"
-           "forks, or let the call fail: write fork = \"ENOMEM\" in the table [failing_calls].";
   if (!process.is_first())
     return "Turn off the feature that needs it, or let the call fail: name it in the table\n"
            "[failing_calls].  docs/test/libraries.md lists what is modelled.";
-  if (is_fork || call.number == SYS_clone || call.number == SYS_vfork || call.number == SYS_execve)
+  if (call.number == SYS_fork || call.number == SYS_clone || call.number == SYS_vfork ||
+      call.number == SYS_execve)
     return "Use a thread, another node, or ProgramContext::run().";
   return "Turn off the feature that needs it, make the call before program_main(), or name it in\n"
          "Program::failing_calls.  docs/test/libraries.md lists what is modelled.";
@@ -67,11 +63,12 @@ Kernel::Kernel(Simulator& simulator, const testing::Program& program)
       real_files_(simulator, program.shown),
       paths_(threads_, descriptors_, disk_, real_files_),
       mappings_(threads_, memory_, descriptors_),
+      segments_(threads_, memory_, mappings_),
       names_(threads_, descriptors_, disk_, paths_, real_files_),
       attributes_(threads_, descriptors_, disk_, paths_),
       files_({threads_, memory_, descriptors_, disk_, paths_, real_files_, mappings_}),
-      loader_(threads_, memory_, real_files_, machine_),
-      processes_({simulator, threads_, descriptors_, signals_, mappings_, loader_}),
+      loader_(memory_, real_files_, machine_),
+      processes_({simulator, threads_, descriptors_, signals_, memory_, mappings_, loader_}),
       tcp_(simulator, threads_, program.timeout),
       sockets_(threads_, descriptors_, tcp_, simulator.self(), program.nodes + program.clients) {
   simulator.foreign_stack = [this]() -> std::optional<std::string> {
@@ -103,6 +100,7 @@ Instant Kernel::step(const Message& input) {
     if (input.kind == Message::Kind::kSignal && process->takes_signals)
       signals_.send(*process,
                     signal_info(static_cast<int>(input.numbers[1]), SI_USER, Process::kFirstId));
+  if (input.kind == Message::Kind::kKillChild) processes_.kill_child();
   tcp_.on_time();
   signals_.on_time();
   // Some language runtimes sleep for microseconds, fifty times in a row.  A simulator step for each
@@ -130,8 +128,8 @@ const Message& Kernel::next_call() {
 }
 
 const testing::ProgramContext::Exit& Kernel::run(const testing::ProgramContext::Command& command) {
-  const KernelMode mode;
-  return exit_ = processes_.run(command);
+  call_in_trap([&] { exit_ = processes_.run(command); });
+  return exit_;
 }
 
 long Kernel::answer(const SystemCall& call) {
@@ -165,6 +163,7 @@ long Kernel::answer(const SystemCall& call) {
   if (result == kNotModelled) result = attributes_.answer(call);
   if (result == kNotModelled) result = sockets_.answer(call);
   if (result == kNotModelled) result = machine_.answer(call);
+  if (result == kNotModelled) result = segments_.answer(call);
   if (result == kNotModelled) result = processes_.answer(call);
   return result == kNotModelled ? fail_or_refuse(call) : result;
 }

@@ -1,14 +1,15 @@
 #pragma once
 
-// The model of Linux inside the process of one simulated machine.  It answers the system calls of
-// the user's threads, and handles the inputs that the simulator sends.  A system call that is not
-// modelled fails the run.
+// The model of Linux inside the real processes of one simulated machine.  It answers the system
+// calls of the user's threads, and handles the inputs that the simulator sends.  A system call that
+// is not modelled fails the run.
 
 #include <deque>
 
 #include "tools/testing/posix/kernel/files/attribute_calls.h"
 #include "tools/testing/posix/kernel/files/file_calls.h"
 #include "tools/testing/posix/kernel/files/name_calls.h"
+#include "tools/testing/posix/kernel/files/segments.h"
 #include "tools/testing/posix/kernel/polling.h"
 #include "tools/testing/posix/kernel/socket_calls.h"
 #include "tools/testing/posix/kernel/spin_watch.h"
@@ -62,6 +63,7 @@ class Kernel final : public TrapHandler {
   RealFiles real_files_;
   Paths paths_;
   Mappings mappings_;
+  Segments segments_;
   NameCalls names_;
   AttributeCalls attributes_;
   FileCalls files_;

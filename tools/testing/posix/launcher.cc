@@ -73,6 +73,9 @@ int ask_for_fork(int server) {
 // Forks for each socket that arrives, and returns that socket in the child.  The parent exits when
 // the other end of `requests` is closed.
 int serve_forks(int requests) {
+  // The further processes of a machine end just after its first one, and then become children of
+  // this process.  They would otherwise stay as zombies in a container without an init process.
+  ::prctl(PR_SET_CHILD_SUBREAPER, 1);
   while (true) {
     SocketMessage message;
     if (TEMP_FAILURE_RETRY(::recvmsg(requests, &message.header, 0)) != 1) break;

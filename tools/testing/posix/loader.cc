@@ -81,7 +81,7 @@ tl::expected<std::string, long> Loader::real_path_of(const std::string& path) {
 }
 
 // Returns the address to which the file's own addresses are relative.
-long Loader::reserve(const ElfFile& file, const std::shared_ptr<AddressSpace>& owner) {
+long Loader::reserve(const ElfFile& file, AddressSpace& owner) {
   std::uint64_t begin = UINT64_MAX;
   std::uint64_t end = 0;
   for (const Elf64_Phdr& part : file.parts()) {
@@ -91,21 +91,11 @@ long Loader::reserve(const ElfFile& file, const std::shared_ptr<AddressSpace>& o
     end = std::max(end, part.p_vaddr + part.p_memsz);
   }
   if (end == 0) return -ENOEXEC;
-  if (file.head()->e_type == ET_DYN) return memory_.map(owner.get(), 0, end, PROT_NONE, 0);
-  if (!with_fixed_addresses_.expired()) {
-    threads_.note("waits until another executable with fixed addresses has ended");
-    threads_.wait_uninterrupted([&] { return with_fixed_addresses_.expired(); });
-  }
-  constexpr int kHow = MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE | MAP_FIXED_NOREPLACE;
-  char* const at = reinterpret_cast<char*>(begin);
-  if (::mmap(at, end - begin, PROT_NONE, kHow, -1, 0) == MAP_FAILED) return -ENOMEM;
-  owner->ranges.emplace_back(at, end - begin);
-  with_fixed_addresses_ = owner;
-  return 0;
+  if (file.head()->e_type == ET_DYN) return memory_.map(&owner, 0, end, PROT_NONE, 0);
+  return memory_.map(&owner, begin, end - begin, PROT_NONE, MAP_FIXED_NOREPLACE) < 0 ? -ENOMEM : 0;
 }
 
-tl::expected<Loader::Image, long> Loader::map(const std::string& path,
-                                              const std::shared_ptr<AddressSpace>& owner) {
+tl::expected<Loader::Image, long> Loader::map(const std::string& path, AddressSpace& owner) {
   const auto real_path = real_path_of(path);
   if (!real_path) return tl::unexpected(real_path.error());
   const ElfFile file(*real_path);
@@ -121,7 +111,7 @@ tl::expected<Loader::Image, long> Loader::map(const std::string& path,
     if (!map_part(file, part, at)) return tl::unexpected(-ENOEXEC);
     const std::size_t skipped = part.p_vaddr % kPageBytes;
     if ((part.p_flags & PF_X) != 0)
-      add_code(*owner,
+      add_code(owner,
                {{static_cast<char*>(at) - skipped, part.p_filesz + skipped},
                 *real_path,
                 part.p_offset - skipped});
@@ -132,19 +122,22 @@ tl::expected<Loader::Image, long> Loader::map(const std::string& path,
 tl::expected<Loader::Loaded, long> Loader::load(const std::string& path,
                                                 Words arguments,
                                                 const Words& environment) {
-  Loaded loaded{path, std::make_shared<AddressSpace>()};
-  if (const ElfFile file(real_path_of(path).value_or("")); file.bytes().starts_with("#!")) {
+  const auto real_path = real_path_of(path);
+  if (!real_path) return tl::unexpected(real_path.error());
+  Loaded loaded{path, memory_.new_space()};
+  if (const ElfFile file(*real_path); file.bytes().starts_with("#!")) {
     const Words first = interpreter_of(file.bytes());
     arguments.resize(std::max<std::size_t>(arguments.size(), 1));
     arguments[0] = path;
     arguments.insert(arguments.begin(), first.begin(), first.end());
     loaded.path = normal_path("/", first[0]);
   }
-  const auto program = map(loaded.path, loaded.memory);
+  const Visit visit(loaded.memory->host);
+  const auto program = map(loaded.path, *loaded.memory);
   if (!program) return tl::unexpected(program.error());
   const auto loader = program->interpreter.empty()
                           ? Image{.entry = program->entry}
-                          : map(normal_path("/", program->interpreter), loaded.memory);
+                          : map(normal_path("/", program->interpreter), *loaded.memory);
   if (!loader) return tl::unexpected(loader.error());
   const long bottom = memory_.map(loaded.memory.get(), 0, kStackBytes, PROT_READ | PROT_WRITE, 0);
   if (bottom < 0) return tl::unexpected(bottom);

@@ -26,14 +26,13 @@ class Loader {
     mcontext_t registers{};
   };
 
-  Loader(Threads& threads, Memory& memory, RealFiles& real_files, MachineCalls& machine)
-      : threads_(threads),
-        memory_(memory),
+  Loader(Memory& memory, RealFiles& real_files, MachineCalls& machine)
+      : memory_(memory),
         real_files_(real_files),
         machine_(machine) {}
 
-  // `path` is absolute.  The error is a negated errno.  All processes share one address space, so
-  // an executable that needs fixed addresses waits until no other such executable is running.
+  // `path` is absolute.  The error is a negated errno.  The executable is loaded in another host,
+  // so the arguments must be in the model's memory.
   tl::expected<Loaded, long> load(const std::string& path,
                                   Words arguments,
                                   const Words& environment);
@@ -48,15 +47,12 @@ class Loader {
   };
 
   tl::expected<std::string, long> real_path_of(const std::string& path);
-  tl::expected<Image, long> map(const std::string& path,
-                                const std::shared_ptr<AddressSpace>& owner);
-  long reserve(const ElfFile& file, const std::shared_ptr<AddressSpace>& owner);
+  tl::expected<Image, long> map(const std::string& path, AddressSpace& owner);
+  long reserve(const ElfFile& file, AddressSpace& owner);
 
-  Threads& threads_;
   Memory& memory_;
   RealFiles& real_files_;
   MachineCalls& machine_;
-  std::weak_ptr<AddressSpace> with_fixed_addresses_;
 };
 
 }  // namespace holdfast::posix

@@ -9,6 +9,7 @@
 
 #include "scenarios/subjects/protocols/call_history.h"
 #include "tools/testing/posix/kernel.h"
+#include "tools/testing/posix/kernel/hosts.h"
 #include "tools/testing/posix/launcher.h"
 
 namespace holdfast::posix {
@@ -110,7 +111,13 @@ class MachineProcess final : public testing::ProgramContext {
 }  // namespace
 
 void run_machine_process(int socket, const std::vector<testing::Program>& programs) {
-  MachineProcess(socket, programs).boot();
+  std::pair both(socket, &programs);
+  run_on_hosts(
+      [](void* argument) {
+        const auto [own_socket, all] = *static_cast<decltype(both)*>(argument);
+        MachineProcess(own_socket, *all).boot();
+      },
+      &both);
 }
 
 }  // namespace holdfast::posix

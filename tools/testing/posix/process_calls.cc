@@ -9,8 +9,15 @@
 #include <sys/syscall.h>
 #include <sys/wait.h>
 
+#include "sim/plan/keyed_random.h"
+
+#include "tools/testing/posix/kernel/shared_heap.h"
+
 namespace holdfast::posix {
 namespace {
+
+// Each process can be a real one, so a program that forks without end must be stopped early.
+constexpr std::size_t kProcessesMax = 256;
 
 Loader::Words words_of(const char* const* first) {
   Loader::Words words;
@@ -41,19 +48,21 @@ long ProcessCalls::answer(const SystemCall& call) {
     case SYS_getppid:
       return self.is_first() ? 0 : std::max(self.parent, Process::kFirstId);
     case SYS_getpgrp:
-    case SYS_getpgid:
-    case SYS_getsid:
       return self.group;
-    // A process group is killed as a whole, and no process must escape that.  So these two calls
-    // only pretend to change the group.
+    case SYS_getpgid:
+      return find(a[0]) != nullptr ? find(a[0])->group : -ESRCH;
+    case SYS_getsid:
+      return find(a[0]) != nullptr ? find(a[0])->session : -ESRCH;
     case SYS_setsid:
-      return self.id == self.group ? -EPERM : self.id;
+      return start_session();
     case SYS_setpgid:
-      return 0;
+      return set_group(a[0], a[1]);
     case SYS_clone:
-      return start_child(call, a[0], a[1]);
+      return start_child(call, a);
+    case SYS_fork:
+      return start_child(call, {{{SIGCHLD}}});
     case SYS_vfork:
-      return start_child(call, CLONE_VM | CLONE_VFORK, nullptr);
+      return start_child(call, {{{CLONE_VM | CLONE_VFORK | SIGCHLD}}});
     case SYS_execve:
       return self.is_first() ? kNotModelled : execute(a[0], a[1], a[2]);
     case SYS_wait4: {
@@ -73,11 +82,46 @@ long ProcessCalls::answer(const SystemCall& call) {
   }
 }
 
+Process* ProcessCalls::find(int id) const {
+  if (id == 0) return &threads_.process();
+  const auto found = std::ranges::find(threads_.processes(), id, &Process::id);
+  return found == threads_.processes().end() ? nullptr : found->get();
+}
+
+long ProcessCalls::set_group(int id, int group) {
+  const Process& self = threads_.process();
+  Process* const moved = find(id);
+  if (group < 0) return -EINVAL;
+  if (moved == nullptr || (moved != &self && moved->parent != self.id)) return -ESRCH;
+  if (moved->session != self.session) return -EPERM;
+  if (moved != &self && !moved->is_copy) return -EACCES;
+  if (group == 0) group = moved->id;
+  const auto is_member = [&](const auto& each) {
+    return each->group == group && each->session == self.session;
+  };
+  if (moved->session == moved->id) return -EPERM;
+  if (group != moved->id && std::ranges::none_of(threads_.processes(), is_member)) return -EPERM;
+  moved->group = group;
+  return 0;
+}
+
+long ProcessCalls::start_session() {
+  Process& self = threads_.process();
+  if (std::ranges::count(threads_.processes(), self.id, &Process::group) != 0) return -EPERM;
+  return self.session = self.group = self.id;
+}
+
+bool ProcessCalls::has_room() const {
+  return threads_.has_room() && threads_.processes().size() < kProcessesMax;
+}
+
 std::shared_ptr<Process> ProcessCalls::add_child() {
   const Process& self = threads_.process();
   return threads_.processes().emplace_back(
       std::make_shared<Process>(Process{.executable = self.executable,
+                                        .command = self.command,
                                         .group = self.group,
+                                        .session = self.session,
                                         .memory = self.memory,
                                         .descriptors = self.descriptors,
                                         .working_directory = self.working_directory,
@@ -88,24 +132,40 @@ std::shared_ptr<Process> ProcessCalls::add_child() {
                                         .parent = self.id}));
 }
 
-long ProcessCalls::start_child(const SystemCall& call, long flags, char* stack) {
-  if ((flags & ~CSIGNAL) != (CLONE_VM | CLONE_VFORK) || threads_.process().is_first())
-    return kNotModelled;
-  if (!threads_.has_room()) return -EAGAIN;
+long ProcessCalls::start_child(const SystemCall& call, const std::array<Argument, 6>& how) {
+  const auto& [flags, stack, parents_id, childs_id, storage, unused] = how;
+  const auto has = [all = flags.value](long wanted) { return (all & wanted) != 0; };
+  constexpr long kKnown = CSIGNAL | CLONE_VM | CLONE_VFORK | CLONE_SETTLS | CLONE_PARENT_SETTID |
+                          CLONE_CHILD_SETTID | CLONE_CHILD_CLEARTID;
+  const Process& self = threads_.process();
+  if (has(~kKnown) || (has(CLONE_VM) && !has(CLONE_VFORK)) || self.is_first()) return kNotModelled;
+  if (!has_room()) return threads_.decline(call, EAGAIN);
   const std::shared_ptr<Process> child = add_child();
-  child->borrows_memory = true;
+  child->is_copy = true;
+  child->holds_parent = has(CLONE_VFORK);
+  if (!has(CLONE_VM)) {
+    child->memory = parts_.memory.copy_of(*self.memory);
+    parts_.mappings.copy(*self.memory, *child->memory);
+    threads_.note("forks process {}", child->id);
+  }
   Threads::Thread& thread = threads_.start(child, child->id, call.context->uc_mcontext);
-  thread.storage = *call.storage;
-  if (stack != nullptr) thread.registers.gregs[REG_RSP] = reinterpret_cast<long>(stack);
-  threads_.wait_uninterrupted([&] { return !child->borrows_memory; });
+  thread.storage = has(CLONE_SETTLS) ? std::uintptr_t{storage} : *call.storage;
+  thread.handler_stack = threads_.current().handler_stack;
+  if (stack.value != 0) thread.registers.gregs[REG_RSP] = stack;
+  if (has(CLONE_CHILD_CLEARTID)) thread.id_to_clear = childs_id;
+  if (has(CLONE_PARENT_SETTID)) store(parents_id, child->id);
+  if (has(CLONE_CHILD_SETTID)) {
+    const Visit visit(child->memory->host);
+    store(childs_id, child->id);
+  }
+  threads_.wait_uninterrupted([&] { return !child->holds_parent; });
   return child->id;
 }
 
+// The caller must not touch the process's memory afterwards, and may be in another host.
 void ProcessCalls::release_memory(Process& process) {
-  if (!std::exchange(process.borrows_memory, false) && process.memory) {
-    for (const std::span<char> range : process.memory->ranges)
-      parts_.mappings.forget(range);
-  }
+  if (process.memory.use_count() == 1) parts_.mappings.forget_all(*process.memory);
+  process.holds_parent = false;
   process.memory = nullptr;
 }
 
@@ -113,6 +173,7 @@ void ProcessCalls::adopt(Process& process, Loader::Loaded loaded) {
   release_memory(process);
   process.memory = std::move(loaded.memory);
   process.executable = std::move(loaded.path);
+  process.is_copy = false;
   // As on Linux, execve() resets all signal handlers, but an ignored signal (SIG_IGN, 1) stays so.
   for (Process::Action& action : process.actions)
     action = {.handler = action.handler == 1 ? action.handler : 0};
@@ -135,9 +196,9 @@ long ProcessCalls::execute(const char* name,
 
 long ProcessCalls::await_child(int id, int options, int& status) {
   auto& all = threads_.processes();
-  const int self = threads_.process().id;
+  const Process& self = threads_.process();
   const auto is_meant = [&](const auto& each) {
-    return each->parent == self && (id <= 0 || each->id == id) && self != Process::kFirstId;
+    return each->parent == self.id && (id == -1 || each->is_named_by(id, self)) && !self.is_first();
   };
   const auto find_ended = [&] {
     return std::ranges::find_if(
@@ -158,7 +219,7 @@ long ProcessCalls::await_child(int id, int options, int& status) {
 
 long ProcessCalls::describe_child(int kind, int id, siginfo_t* info, int options) {
   int status = 0;
-  const long child = await_child(kind == P_PID ? id : -1, options, status);
+  const long child = await_child(kind == P_PID ? id : kind == P_PGID ? -id : -1, options, status);
   if (child < 0 || info == nullptr) return std::min(child, 0L);
   *info = child == 0 ? siginfo_t{} : info_about_end(static_cast<int>(child), status);
   return 0;
@@ -167,10 +228,39 @@ long ProcessCalls::describe_child(int kind, int id, siginfo_t* info, int options
 void ProcessCalls::before_write() {
   Process& self = threads_.process();
   for (const std::shared_ptr<Process>& leader : threads_.processes()) {
-    if (leader->id != self.group || leader->killed_at_write == 0 || --leader->killed_at_write != 0)
+    if (leader->id != self.command || leader->killed_at_write == 0 ||
+        --leader->killed_at_write != 0)
       continue;
     threads_.end_process(*leader, SIGKILL);
     threads_.end_process(self, SIGKILL);
+  }
+}
+
+void ProcessCalls::kill_child() {
+  std::vector<Process*> children;
+  for (const std::shared_ptr<Process>& each : threads_.processes()) {
+    const Process* const leader = find(each->command);
+    if (leader != nullptr && leader != each.get() && leader->takes_signals && !each->status)
+      children.push_back(each.get());
+  }
+  if (children.empty()) return;
+  Process& victim = *children[sim::below(threads_.draw(), children.size())];
+  parts_.simulator.send({Message::Kind::kCounted, {}, "a child of a server is killed"});
+  threads_.note("kills process {}, a child that runs {}", victim.id, victim.executable);
+  threads_.end_process(victim, SIGKILL);
+}
+
+void ProcessCalls::tell_relatives(Process& ended) {
+  for (const std::shared_ptr<Process>& each : threads_.processes()) {
+    if (each->parent == ended.id) {
+      each->parent = 0;
+      if (each->signal_at_parents_end != 0)
+        parts_.signals.send(*each, signal_info(each->signal_at_parents_end, SI_USER, ended.id));
+    }
+    if (each->id != ended.parent || each->is_first()) continue;
+    const Process::Action& action = each->actions[SIGCHLD];
+    if (action.handler == 1 || (action.flags & SA_NOCLDWAIT) != 0) ended.parent = 0;
+    parts_.signals.send(*each, info_about_end(ended.id, *ended.status));
   }
 }
 
@@ -186,19 +276,19 @@ void ProcessCalls::end_thread() {
   release_memory(self);
   self.has_ended = true;
   threads_.note("ends {} with status {}", self.executable, shell_status_of(*self.status));
-  for (const std::shared_ptr<Process>& each : threads_.processes()) {
-    if (each->parent == self.id) each->parent = 0;
-    if (each->id != self.parent || each->is_first()) continue;
-    if (each->actions[SIGCHLD].handler == 1) self.parent = 0;
-    parts_.signals.send(*each, info_about_end(self.id, *self.status));
-  }
+  tell_relatives(self);
   threads_.processes().remove_if(
       [](const auto& each) { return each->has_ended && each->parent == 0; });
   threads_.end();
 }
 
-testing::ProgramContext::Exit ProcessCalls::run(const testing::ProgramContext::Command& command) {
+testing::ProgramContext::Exit ProcessCalls::run(testing::ProgramContext::Command command) {
   constexpr int kCannotRun = 127;
+  const auto output = std::make_shared<std::string>();
+  if (!is_shared(output.get()))
+    parts_.simulator.refuse(
+        "This test program replaces operator new, so it cannot run executables.\nLink it without "
+        "that replacement.");
   const std::string& directory = threads_.process().working_directory;
   const std::string name = command.arguments.empty() ? "" : command.arguments.front();
   threads_.note("runs {}", fmt::join(command.arguments, " "));
@@ -209,14 +299,13 @@ testing::ProgramContext::Exit ProcessCalls::run(const testing::ProgramContext::C
     if (!loaded && loaded.error() == -ENOENT)
       loaded = parts_.loader.load(path, command.arguments, command.environment);
   }
-  if (!loaded || !threads_.has_room()) {
+  if (!loaded || !has_room()) {
     const int error = loaded ? EAGAIN : static_cast<int>(-loaded.error());
     threads_.note("ends {}, which cannot be run: {}", name, ::strerrordesc_np(error));
     return {kCannotRun};
   }
   const std::shared_ptr<Process> child = add_child();
-  const auto output = std::make_shared<std::string>();
-  child->group = child->id;
+  child->command = child->session = child->group = child->id;
   child->descriptors = parts_.descriptors.standard(command.keeps_output ? output : nullptr);
   child->actions = {};
   child->takes_signals = command.takes_signals;
@@ -226,7 +315,7 @@ testing::ProgramContext::Exit ProcessCalls::run(const testing::ProgramContext::C
   const auto has_ended = [&] { return child->has_ended; };
   threads_.wait_uninterrupted(has_ended, threads_.now() + command.limit);
   for (const std::shared_ptr<Process>& each : threads_.processes())
-    if (each->group == child->id) threads_.end_process(*each, SIGKILL);
+    if (each->command == child->id) threads_.end_process(*each, SIGKILL);
   threads_.wait_uninterrupted(has_ended);
   threads_.processes().remove(child);
   return {shell_status_of(*child->status), std::move(*output)};

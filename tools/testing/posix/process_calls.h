@@ -1,7 +1,7 @@
 #pragma once
 
-// Starts and ends processes.  All of them share one address space, so there is no fork(): a process
-// comes from ProgramContext::run(), or from vfork() and execve().
+// Starts and ends processes, and keeps their groups and sessions.  A process comes from
+// ProgramContext::run(), or from an executable's fork() or vfork().
 
 #include "tools/testing/posix/kernel/files/mappings.h"
 #include "tools/testing/posix/kernel/signals.h"
@@ -17,6 +17,7 @@ class ProcessCalls {
     Threads& threads;
     Descriptors& descriptors;
     Signals& signals;
+    Memory& memory;
     Mappings& mappings;
     Loader& loader;
   };
@@ -25,11 +26,16 @@ class ProcessCalls {
 
   long answer(const SystemCall& call);
 
-  // Implements ProgramContext::run().  Only a thread of the machine's first process calls this.
-  testing::ProgramContext::Exit run(const testing::ProgramContext::Command& command);
+  // Implements ProgramContext::run().  Only a thread of the machine's first process calls this,
+  // within a trap.
+  testing::ProgramContext::Exit run(testing::ProgramContext::Command command);
+
+  // Sends SIGKILL to a random process that descends from a command with `takes_signals`, if there
+  // is one.
+  void kill_child();
 
   // Call this before each system call that writes.  It counts down Command::killed_at_write, and at
-  // 0 kills the running process and its group.
+  // 0 kills the running process and its command.
   void before_write();
 
   // Ends the running thread, and its process if no other thread is left.
@@ -39,9 +45,16 @@ class ProcessCalls {
   std::shared_ptr<Process> add_child();
   void adopt(Process& process, Loader::Loaded loaded);
   void release_memory(Process& process);
-  long start_child(const SystemCall& call, long flags, char* stack);
+  bool has_room() const;
+  // Returns the running process for the id 0, and null for an unknown id.
+  Process* find(int id) const;
+  long set_group(int id, int group);
+  long start_session();
+  void tell_relatives(Process& ended);
+  // `how` has the arguments of clone().
+  long start_child(const SystemCall& call, const std::array<Argument, 6>& how);
   long execute(const char* name, const char* const* arguments, const char* const* environment);
-  // Returns the id of a child that has ended, 0 or a negated errno.
+  // Returns the id of a child that has ended, 0 or a negated errno.  `id` is as in wait4().
   long await_child(int id, int options, int& status);
   long describe_child(int kind, int id, siginfo_t* info, int options);
 

@@ -113,6 +113,9 @@ struct Program {
   // Signals that the nodes' executables get at random times.  Each counts towards the limit on the
   // kinds of calls.
   std::vector<int> signals = {};
+  // If true, some seeds kill a process that an executable with `takes_signals` has started.  This
+  // counts as a kind of call too, and is left out if there are too many kinds.
+  bool kills_children = false;
 };
 
 // Runs the simulator's command line, with one scenario for each program, and returns the exit code.

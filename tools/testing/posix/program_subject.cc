@@ -58,6 +58,11 @@ std::vector<testing::Check> naming_clients(std::vector<testing::Check> checks) {
   return checks;
 }
 
+bool kills_children(const testing::Program& program) {
+  return program.kills_children &&
+         program.calls.size() + program.signals.size() < explore::kOperationKinds;
+}
+
 testing::Protocol protocol_of(const testing::Program& program) {
   testing::Protocol protocol{
       .name = program.name,
@@ -81,6 +86,7 @@ testing::Protocol protocol_of(const testing::Program& program) {
   std::iota(nodes.begin(), nodes.end(), 1);
   for (const int signal : program.signals)
     protocol.requests.push_back({request_for(signal), nodes});
+  if (kills_children(program)) protocol.requests.push_back({std::string(kKillChildRequest), nodes});
   std::vector<int> clients;
   for (int id = program.nodes + 1; id <= protocol.nodes; ++id)
     clients.push_back(id);
@@ -164,6 +170,25 @@ void add_signals(scenarios::RunPlan& plan, const testing::Program& program) {
          .node = {static_cast<std::uint8_t>(sim::uniform(key.draw(1), 1, program.nodes))},
          .kind = scenarios::OperationKind::kAsk,
          .call = request_for(program.signals[sim::below(key.draw(2), program.signals.size())])});
+  }
+  std::ranges::stable_sort(plan.operations, {}, &scenarios::Operation::at);
+}
+
+// A third of the runs try up to four times to kill a child.  Many children exist only during a
+// client's call, so each attempt comes shortly after a call has begun.
+void add_kills(scenarios::RunPlan& plan, const testing::Program& program) {
+  const sim::KeyedRandom random = sim::KeyedRandom(plan.world.seed).at("children");
+  const std::size_t planned = plan.operations.size();
+  if (!kills_children(program) || planned == 0 || !sim::chance(random.draw(0), 333'333)) return;
+  for (auto left = sim::below(random.draw(1), 4) + 1; left > 0; --left) {
+    const sim::KeyedRandom key = random.at(left);
+    const Duration at = plan.operations[sim::below(key.draw(0), planned)].at +
+                        sim::log_uniform(key.draw(1), program.timeout / 100, program.timeout);
+    plan.operations.push_back(
+        {.at = std::min(at, plan.world.length),
+         .node = {static_cast<std::uint8_t>(sim::uniform(key.draw(2), 1, program.nodes))},
+         .kind = scenarios::OperationKind::kAsk,
+         .call = std::string(kKillChildRequest)});
   }
   std::ranges::stable_sort(plan.operations, {}, &scenarios::Operation::at);
 }
@@ -259,6 +284,7 @@ class ProgramSubject final : public tools::ProtocolSubject {
     if (program.nodes > 1 && program.wipes == 0) all.emplace_back("lost disks");
     if (!runs_executables()) return all;
     if (std::ranges::count(program.signals, SIGTERM) == 0) all.emplace_back("the signal TERM");
+    if (!kills_children(program)) all.emplace_back("killing one child");
     if (const AfterFaults duty = parts_.executables.after_faults; duty != AfterFaults::kServe)
       all.push_back(fmt::format("that every node {} after the faults",
                                 duty == AfterFaults::kRun ? "serves" : "runs"));
@@ -290,6 +316,7 @@ class ProgramSubject final : public tools::ProtocolSubject {
     without_signals.requests.clear();
     user::draw_items(without_signals, plan);
     aim_disk_errors(plan, *description_.timeout);
+    add_kills(plan, parts_.program);
     add_signals(plan, parts_.program);
   }
 

@@ -64,6 +64,7 @@ void RemoteProcess::on_call(const testing::Call& call) {
 }
 
 void RemoteProcess::on_request(std::string_view name, std::int64_t) {
+  if (name == kKillChildRequest) step({kKillChild});
   for (int signal = 1; signal < NSIG; ++signal)
     if (name == request_for(signal)) step({kSignal, {0, signal}});
 }

@@ -19,6 +19,9 @@ namespace holdfast::posix {
 inline constexpr std::string_view kNoCrash = "no_crash";
 inline constexpr std::string_view kNoEscape = "no_escape";
 
+// The name of the request that kills one child of a server.
+inline constexpr std::string_view kKillChildRequest = "kill_child";
+
 // What the processes of one run have done beside the run itself.
 struct SideEffects {
   // Lines for the summary, such as a refused system call, and how often each has occurred.

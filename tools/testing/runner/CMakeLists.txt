@@ -1,6 +1,6 @@
 # The simulator's commands and runs, for users' state machines and protocols.
 holdfast_layer(sim_own PARSED tool
-  HEADERS child_command.h explore.h explore_report.h guard.h numbering.h plays.h program.h
+  HEADERS allocation_hook.h child_command.h explore.h explore_report.h guard.h numbering.h plays.h program.h
     protocol_program.h protocol_subject.h simulations.h stack.h system_calls.h
   SOURCES
     child_command.cc

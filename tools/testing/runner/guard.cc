@@ -32,6 +32,7 @@
 
 #include "scenarios/subjects/services/running_code.h"
 #include "tools/holdfast-sim/base/record.h"
+#include "tools/testing/runner/allocation_hook.h"
 #include "tools/testing/runner/stack.h"
 #include "tools/testing/runner/system_calls.h"
 
@@ -674,6 +675,8 @@ int guarded_gettid() {
 
 void* guarded_new(std::size_t bytes) {
   constexpr std::size_t kFilledBytesMax = 64 << 10;
+  if (void* const taken = allocation_hook != nullptr ? allocation_hook(bytes) : nullptr)
+    return taken;
   static const auto next = reinterpret_cast<decltype(&guarded_new)>(hidden("_Znwm"));
   const bool is_of_class = testing::running_code.kind != RunningCode::Kind::kOfTest;
   if (is_of_class && testing::allocations_left != 0 && --testing::allocations_left == 0)

@@ -44,8 +44,10 @@ int main(int argc, char** argv) {
   std::string folder = "questions-XXXXXX";
   if (::chdir(::mkdtemp(folder.data())) != 0 || ::mkdir("q", 0755) != 0 || ::chdir("q") != 0)
     return 2;
-  for (const auto ask :
-       {questions::ask_about_files, questions::ask_about_sockets, questions::ask_about_processes}) {
+  for (const auto ask : {questions::ask_about_files,
+                         questions::ask_about_sockets,
+                         questions::ask_about_processes,
+                         questions::ask_about_forks}) {
     ask();
     ::close_range(3, 1000, 0);
   }

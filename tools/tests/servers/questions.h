@@ -33,6 +33,7 @@ int file_with(const char* name, const char* text = "");
 void ask_about_files();
 void ask_about_sockets();
 void ask_about_processes();
+void ask_about_forks();
 
 // This program, started again with these two arguments.
 int act_as_child(const std::string& deed, int number);

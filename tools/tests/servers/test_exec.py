@@ -64,13 +64,6 @@ def test_a_file_from_windows_is_read(simulator):
     assert "passed" in play(simulator, "\ufeff" + with_call('["true"]').replace("\n", "\r\n"))
 
 
-def test_fork_is_named_and_can_fail(simulator):
-    text = with_call('["sh", "-c", "true | true"]', "wrong = [2]\n")
-    assert "The program needs fork()" in play(simulator, text, exit_code=10)
-    told = play(simulator, text + '[failing_calls]\nfork = "ENOMEM"', exit_code=12)
-    assert re.search(r"refused +fork: ENOMEM(.*\n)*.*prints .*Cannot fork", told)
-
-
 @pytest.mark.parametrize("server, words", [
     ('["cat", "/missing"]', r"node 1 last prints .*/missing: No such file.*\n.*last ends .* 1"),
     ('["redis-server", "--bind", "127.0.0.1"]', "node 1 last refuses .* listens at 127.0.0.1:6379"),

@@ -20,7 +20,7 @@ def test_each_modelled_call_has_a_question():
     modelled = calls_in((ROOT / "tools/testing/posix").rglob("*.cc"), r"\bSYS_(\w+)")
     asked = calls_in(HERE.glob("*_questions.cc"), r"\bSYS_(\w+)")
     assert len(modelled) > 150
-    assert modelled - asked == {"fork"}
+    assert modelled - asked == set()
 
 
 @pytest.mark.parametrize("refused", ["pwrite", "mprotect", "pwrite mprotect"])

@@ -29,6 +29,7 @@ struct Message {
     kCall,        // the call's number and seed; its name and key
     kDiskDone,    // the ticket, an errno
     kSignal,      // the signal
+    kKillChild,   // asks to kill one of the processes that a server has started
     kInspect,     // asks for a kStack of each waiting thread
 
     // Outputs.

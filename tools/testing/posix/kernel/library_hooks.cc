@@ -1,6 +1,8 @@
 // This file replaces the functions of the C and C++ libraries for which answering system calls is
 // not enough.  The replacements also apply to shared libraries.
 
+#include <cstdlib>
+
 #include <dlfcn.h>
 #include <netdb.h>
 #include <pthread.h>
@@ -12,6 +14,7 @@
 
 #include "protocol/env/check.h"
 
+#include "tools/testing/posix/kernel/shared_heap.h"
 #include "tools/testing/posix/kernel/traps.h"
 
 namespace holdfast::posix {
@@ -88,6 +91,16 @@ pid_t hook_fork() {
   static const auto next = reinterpret_cast<decltype(&hook_fork)>(library_function("fork"));
   return is_user_code_running() ? static_cast<pid_t>(::syscall(SYS_clone, SIGCHLD, 0, 0, 0, 0))
                                 : next();
+}
+
+// This replaces operator delete, whose other forms call it.  It is weak, so that a test program can
+// have its own.
+[[gnu::weak]] void hook_delete(void* block) __asm__("_ZdlPv");
+
+void hook_delete(void* block) {
+  if (is_shared(block)) return free_shared(block);
+  static const auto next = reinterpret_cast<decltype(&hook_delete)>(::dlsym(RTLD_NEXT, "_ZdlPv"));
+  next != nullptr ? next(block) : std::free(block);
 }
 
 // std::random_device would use the instruction rdrand or rdseed, which the simulator cannot catch,

@@ -137,6 +137,12 @@ long MachineCalls::control(const SystemCall& call) {
   switch (int{call.arguments[0]}) {
     case PR_GET_NAME:
       return store(call.arguments[1], '\0');
+    case PR_SET_PDEATHSIG:
+      if (std::uint64_t{call.arguments[1]} > Process::kSignalsMax) return -EINVAL;
+      threads_.process().signal_at_parents_end = call.arguments[1];
+      return 0;
+    case PR_GET_PDEATHSIG:
+      return store(call.arguments[1], threads_.process().signal_at_parents_end);
     case PR_SET_NAME:
     case PR_SET_DUMPABLE:
     case PR_SET_TIMERSLACK:

@@ -1,6 +1,7 @@
 #include "tools/testing/posix/kernel/memory.h"
 
 #include <algorithm>
+#include <array>
 #include <memory>
 
 #include <sys/mman.h>
@@ -9,9 +10,91 @@
 
 namespace holdfast::posix {
 
-AddressSpace::~AddressSpace() {
-  for (const std::span<char> range : ranges)
-    ::munmap(range.data(), range.size());
+namespace {
+
+// Linux uses no address below kMemoryEnd for libraries, or for a program that can be loaded
+// anywhere.  The test program gets its mappings from kFirstAddress to kExecutablesAddress.  An
+// executable gets them above that, but may choose lower addresses too.
+constexpr std::uintptr_t kFirstAddress = 0x1000'0000'0000;
+constexpr std::uintptr_t kExecutablesAddress = 0x2000'0000'0000;
+constexpr std::uintptr_t kMemoryEnd = 0x5000'0000'0000;
+
+// If the test program itself has fixed addresses, they are low, and its heap follows them.
+std::uintptr_t lowest_free_address() {
+  const auto heap_end = static_cast<std::uintptr_t>(::syscall(SYS_brk, 0));
+  return heap_end < kFirstAddress ? heap_end + (1 << 30) : 0x10000;
+}
+
+void claim(AddressSpace& space, std::uintptr_t begin, std::uintptr_t end) {
+  auto after = space.ranges.upper_bound(end);
+  while (after != space.ranges.begin() && std::prev(after)->second >= begin) {
+    --after;
+    begin = std::min(begin, after->first);
+    end = std::max(end, after->second);
+    after = space.ranges.erase(after);
+  }
+  space.ranges[begin] = end;
+}
+
+// Returns 0 if there is no room.
+std::uintptr_t unused_address(AddressSpace& space, std::size_t bytes) {
+  std::uintptr_t at = space.next;
+  for (const auto& [begin, end] : space.ranges)
+    if (begin < at + bytes && at < end) at = end;
+  if (at + bytes > space.end) return 0;
+  space.next = at + bytes;
+  return at;
+}
+
+void advise_all(const AddressSpace& space, long advice) {
+  for (const auto& [begin, end] : space.ranges)
+    ::syscall(SYS_madvise, begin, end - begin, advice);
+}
+
+}  // namespace
+
+Memory::Memory()
+    : of_first_process_{first_host(), kFirstAddress, kExecutablesAddress},
+      lowest_(lowest_free_address()) {}
+
+Host Memory::empty_host() {
+  if (!idle_.empty()) {
+    const Host host = idle_.back();
+    idle_.pop_back();
+    return host;
+  }
+  // No host is idle, so this one has an executable, which the new host must not inherit.
+  const AddressSpace& tenant = *tenants_.at(this_host());
+  advise_all(tenant, MADV_DONTFORK);
+  const Host host = copy_host();
+  advise_all(tenant, MADV_DOFORK);
+  return host;
+}
+
+std::shared_ptr<AddressSpace> Memory::new_space() {
+  auto* const space = new AddressSpace{empty_host(), kExecutablesAddress, kMemoryEnd};
+  tenants_[space->host] = space;
+  return {space, [this](const AddressSpace* old) {
+            const std::unique_ptr<const AddressSpace> owned(old);
+            const Visit visit(old->host);
+            for (const auto& [begin, end] : old->ranges)
+              ::syscall(SYS_munmap, begin, end - begin);
+            tenants_.erase(old->host);
+            idle_.push_back(old->host);
+          }};
+}
+
+std::shared_ptr<AddressSpace> Memory::copy_of(const AddressSpace& original) {
+  auto* const space = new AddressSpace(original);
+  space->host = copy_host();
+  tenants_[space->host] = space;
+  return {space, [this](const AddressSpace* old) {
+            const std::unique_ptr<const AddressSpace> owned(old);
+            const Host next = this_host() == old->host ? first_host() : this_host();
+            tenants_.erase(old->host);
+            move_to(old->host);
+            end_host(next);
+          }};
 }
 
 long Memory::answer(const SystemCall& call, AddressSpace* owner) {
@@ -25,9 +108,12 @@ long Memory::answer(const SystemCall& call, AddressSpace* owner) {
       return result_of(::munmap(a[0], a[1]));
     case SYS_mprotect:
       return result_of(::mprotect(a[0], a[1], a[2]));
-    case SYS_madvise:
-      // Only MADV_DONTNEED changes the contents of memory, so other advice is ignored.
-      return int{a[2]} == MADV_DONTNEED ? result_of(::madvise(a[0], a[1], MADV_DONTNEED)) : 0;
+    case SYS_madvise: {
+      // Advice that does not change the contents of memory is ignored.
+      constexpr std::array kHeeded{MADV_DONTNEED, MADV_WIPEONFORK, MADV_KEEPONFORK};
+      if (std::ranges::count(kHeeded, int{a[2]}) == 0) return 0;
+      return result_of(::madvise(a[0], a[1], a[2]));
+    }
     case SYS_brk:
       // The real break belongs to the malloc arena of the modelled kernel, so the first process
       // cannot move it.
@@ -35,7 +121,7 @@ long Memory::answer(const SystemCall& call, AddressSpace* owner) {
     case SYS_mincore: {
       // Every page is reported as resident, so that the result does not depend on the real machine.
       const long result = result_of(::mincore(a[0], a[1], a[2]));
-      const std::size_t pages = (std::size_t{a[1]} + kPageBytes - 1) / kPageBytes;
+      const std::size_t pages = whole_pages(a[1]) / kPageBytes;
       if (result == 0) std::fill_n(static_cast<char*>(a[2]), pages, 1);
       return result;
     }
@@ -49,27 +135,39 @@ long Memory::answer(const SystemCall& call, AddressSpace* owner) {
   }
 }
 
+bool Memory::may_choose(const AddressSpace* owner, std::uintptr_t at, std::size_t bytes) const {
+  const auto is_within = [&](std::uintptr_t begin, std::uintptr_t end) {
+    return at >= begin && at < end && bytes <= end - at;
+  };
+  if (owner == nullptr) return is_within(kFirstAddress, of_first_process_.next);
+  return is_within(lowest_, kFirstAddress) || is_within(kExecutablesAddress, kMemoryEnd);
+}
+
 long Memory::map(
     AddressSpace* owner, std::uintptr_t at, std::size_t bytes, int protection, int flags) {
-  const bool is_fixed = (flags & MAP_FIXED) != 0;
-  if (bytes + 2 * kPageBytes < bytes || bytes + 2 * kPageBytes > kEnd - next_) return -ENOMEM;
-  if (is_fixed ? at < kFirst || at + bytes > next_
-               : (flags & (MAP_FIXED_NOREPLACE | MAP_32BIT)) != 0)
-    return kNotModelled;
-  if (!is_fixed) {
-    at = next_;
-    const std::size_t taken = (bytes / kPageBytes + 2) * kPageBytes;
-    next_ += taken;
-    char* const begin = reinterpret_cast<char*>(at);
-    // A range that directly follows the previous one is merged with it, to keep the list short.
-    if (owner != nullptr &&
-        (owner->ranges.empty() || std::to_address(owner->ranges.back().end()) != begin))
-      owner->ranges.emplace_back(begin, 0);
-    if (owner != nullptr) owner->ranges.back() = {owner->ranges.back().data(), begin + taken};
+  if (bytes == 0 || bytes > kMemoryEnd) return bytes == 0 ? -EINVAL : -ENOMEM;
+  AddressSpace& space = owner != nullptr ? *owner : of_first_process_;
+  const bool is_shared_memory = (flags & MAP_SHARED) != 0 && (flags & MAP_ANONYMOUS) != 0;
+  const auto map_at = [&](std::uintptr_t address, int place) {
+    const long how =
+        (is_shared_memory ? MAP_SHARED : MAP_PRIVATE) | MAP_ANONYMOUS | MAP_NORESERVE | place;
+    return result_of(::syscall(SYS_mmap, address, bytes, long{protection}, how, -1L, 0L));
+  };
+  const int demand = flags & (MAP_FIXED | MAP_FIXED_NOREPLACE);
+  if (demand == 0) at = owner != nullptr ? at - at % kPageBytes : 0;
+  if (may_choose(owner, at, bytes)) {
+    const long result = map_at(at, demand != 0 ? demand : MAP_FIXED_NOREPLACE);
+    if (result >= 0) claim(space, at, at + whole_pages(bytes));
+    if (result >= 0 || demand != 0) return result;
   }
-  const long how =
-      MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE | (is_fixed ? MAP_FIXED : MAP_FIXED_NOREPLACE);
-  return result_of(::syscall(SYS_mmap, at, bytes, long{protection}, how, -1L, 0L));
+  if ((demand & MAP_FIXED_NOREPLACE) != 0) return -EEXIST;
+  if (demand != 0 || (flags & MAP_32BIT) != 0) return kNotModelled;
+  // At least one page stays free after each mapping.
+  const std::size_t taken = (bytes / kPageBytes + 2) * kPageBytes;
+  at = unused_address(space, taken);
+  if (at == 0) return -ENOMEM;
+  claim(space, at, at + taken);
+  return map_at(at, MAP_FIXED_NOREPLACE);
 }
 
 long Memory::remap(AddressSpace* owner, const SystemCall& call) {

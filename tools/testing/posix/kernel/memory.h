@@ -6,15 +6,18 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
+#include <memory>
 #include <span>
 #include <string>
 #include <vector>
 
+#include "tools/testing/posix/kernel/hosts.h"
 #include "tools/testing/posix/kernel/system_call.h"
 
 namespace holdfast::posix {
 
-// The part of the machine's memory that one executable owns.  The destructor frees it.
+// The memory of one executable.
 class AddressSpace {
  public:
   // Code that is mapped from a real file.
@@ -24,38 +27,50 @@ class AddressSpace {
     std::uint64_t offset = 0;
   };
 
-  AddressSpace() = default;
-  ~AddressSpace();
-
-  AddressSpace(const AddressSpace&) = delete;
-  AddressSpace& operator=(const AddressSpace&) = delete;
-
-  std::vector<std::span<char>> ranges;
-  std::vector<Code> code;
+  // Only code that runs in this host can reach the memory.
+  Host host{};
+  // A mapping without an address of the program's choice begins at `next` or later, and ends before
+  // `end`.  So no such address is used twice.
+  std::uintptr_t next = 0;
+  std::uintptr_t end = 0;
+  // The begin and the end of all ranges that were ever mapped.  No two of them touch.
+  std::map<std::uintptr_t, std::uintptr_t> ranges = {};
+  std::vector<Code> code = {};
   // The range of brk(), and how much of it is in use.
-  std::span<char> heap;
+  std::span<char> heap = {};
   std::size_t heap_bytes = 0;
 };
 
-// `owner` is null for the first process, whose memory lasts until the machine's end.
+// `owner` is null for the first process, whose memory lasts until the machine's end.  The caller
+// must be in the owner's host.
 class Memory {
  public:
+  Memory();
+
   // Answers the calls about anonymous memory.
   long answer(const SystemCall& call, AddressSpace* owner);
 
   // Maps zeros, as mmap() does.
   long map(AddressSpace* owner, std::uintptr_t at, std::size_t bytes, int protection, int flags);
 
- private:
-  // All memory is mapped in this range of addresses, which Linux uses for neither programs nor
-  // libraries.  No address is used twice.
-  static constexpr std::uintptr_t kFirst = 0x1000'0000'0000;
-  static constexpr std::uintptr_t kEnd = 0x5000'0000'0000;
+  // These return an empty address space, or a copy as fork() makes it.  The memory is freed with
+  // the last pointer.  If the caller is in its host then, it may find itself in the first host.
+  std::shared_ptr<AddressSpace> new_space();
+  std::shared_ptr<AddressSpace> copy_of(const AddressSpace& original);
 
+ private:
+  bool may_choose(const AddressSpace* owner, std::uintptr_t at, std::size_t bytes) const;
+  Host empty_host();
   long remap(AddressSpace* owner, const SystemCall& call);
   long move_break(AddressSpace& owner, const char* to);
 
-  std::uintptr_t next_ = kFirst;
+  AddressSpace of_first_process_;
+  // An executable may map no address below this one.
+  const std::uintptr_t lowest_;
+  // The hosts without an executable.  They are kept, because a real fork costs as much as a short
+  // command.  The first host is among them, so a machine with one executable needs no other.
+  std::vector<Host> idle_{first_host()};
+  std::map<Host, const AddressSpace*> tenants_;
 };
 
 }  // namespace holdfast::posix

@@ -156,10 +156,12 @@ long Polling::answer(const SystemCall& call) {
 }
 
 long Polling::poll(pollfd* first, unsigned count, Duration timeout) {
+  // The condition may run in another host, which cannot reach the caller's memory.
+  std::vector<pollfd> all(first, first + count);
   long ready = 0;
   const auto look = [&] {
     ready = 0;
-    for (pollfd& each : std::span(first, count)) {
+    for (pollfd& each : all) {
       const std::shared_ptr<Description> open = descriptors_.find(each.fd);
       each.revents = static_cast<short>(open          ? events_of(*open, each.events)
                                         : each.fd < 0 ? 0
@@ -168,7 +170,11 @@ long Polling::poll(pollfd* first, unsigned count, Duration timeout) {
     }
     return ready > 0;
   };
+  for (pollfd& each : std::span(first, count))
+    each.revents = 0;
   threads_.wait(look, threads_.now() + timeout);
+  for (unsigned i = 0; i < count; ++i)
+    first[i].revents = all[i].revents;
   return ready;
 }
 

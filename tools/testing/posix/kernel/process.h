@@ -1,7 +1,7 @@
 #pragma once
 
 // The state that the threads of one process share.  The first process of a machine is the test
-// program itself.  The others run executables, within the address space of the first.
+// program itself.  The others run executables.
 
 #include <algorithm>
 #include <array>
@@ -91,11 +91,19 @@ struct Process {
 
   bool is_first() const { return id == kFirstId; }
 
+  // Returns true if the first argument of the caller's kill() or wait4() names this process: by its
+  // id, by its negated group, or with 0 for the caller's group.
+  bool is_named_by(int name, const Process& caller) const {
+    return name > 0 ? id == name : -group == (name == 0 ? -caller.group : name);
+  }
+
   // --- A child gets copies of these fields.
 
   std::string executable = {};
   // The process that ProgramContext::run() has started, and from which this one descends.
+  int command = kFirstId;
   int group = kFirstId;
+  int session = kFirstId;
   std::shared_ptr<AddressSpace> memory = {};
   std::vector<Slot> descriptors = {};
   std::string working_directory = "/";
@@ -108,8 +116,12 @@ struct Process {
   int id = kFirstId;
   // The id of the parent process, or 0 once the parent has ended.
   int parent = 0;
-  // True from vfork() until execve() or the end.
-  bool borrows_memory = false;
+  // True from vfork() until execve() or the end.  The parent waits for that long.
+  bool holds_parent = false;
+  // False once the process has called execve(), or if it does not come from a fork.
+  bool is_copy = false;
+  // The signal of PR_SET_PDEATHSIG, or 0.
+  int signal_at_parents_end = 0;
   PendingSignals pending = {};
   Instant alarm = Instant::never();
   Duration alarm_interval = {};

@@ -72,7 +72,7 @@ timeval timeval_of(Duration time) {
 
 // A descriptor of signalfd().
 struct Signals::Reader final : Description {
-  explicit Reader(Signals& all) : signals(all), process(all.threads_.current().process) {}
+  explicit Reader(Signals& all) : signals(all) {}
 
   long read(std::span<char> to) override {
     if (to.size() < sizeof(signalfd_siginfo)) return -EINVAL;
@@ -88,16 +88,13 @@ struct Signals::Reader final : Description {
   }
 
   unsigned events() const override {
-    const std::shared_ptr<Process> own = process.lock();
-    const SignalSet pending =
-        (own ? own->pending.set() : 0) | signals.threads_.current().pending.set();
-    return (pending & wanted) != 0 ? POLLIN : 0;
+    // After a fork, each process sees its own signals here.
+    return (signals.threads_.current().all_pending() & wanted) != 0 ? POLLIN : 0;
   }
 
   std::uint64_t wake_ups(unsigned) const override { return taken; }
 
   Signals& signals;
-  const std::weak_ptr<Process> process;
   SignalSet wanted = 0;
   std::uint64_t taken = 0;
 };
@@ -133,6 +130,8 @@ long Signals::answer(const SystemCall& call) {
       return threads_.wait([] { return false; });
     case SYS_rt_sigtimedwait:
       return await(*static_cast<SignalSet*>(a[0]), a[1], a[2]);
+    case SYS_signalfd:
+      return answer({SYS_signalfd4, {a[0], a[1], a[2]}});
     case SYS_signalfd4: {
       const auto reader =
           int{a[0]} == -1 ? std::make_shared<Reader>(*this) : descriptors_.find<Reader>(a[0]);
@@ -157,15 +156,22 @@ long Signals::answer(const SystemCall& call) {
 
 long Signals::kill(int id, int signal) {
   if (signal < 0 || signal > Process::kSignalsMax) return -EINVAL;
-  if (id == -1 || (signal != 0 && (signal_bit(signal) & kStopping) != 0)) return kNotModelled;
-  const Process& self = threads_.process();
+  if (signal != 0 && (signal_bit(signal) & kStopping) != 0) return kNotModelled;
+  Process& self = threads_.process();
+  if (id == -1 && self.is_first()) return kNotModelled;
+  const auto is_meant = [&](const Process& each) {
+    return id == -1 ? !each.is_first() && &each != &self : each.is_named_by(id, self);
+  };
+  const siginfo_t info = signal_info(signal, SI_USER, self.id);
   long result = -ESRCH;
   for (const std::shared_ptr<Process>& each : threads_.processes()) {
-    if (id > 0 ? each->id != id : each->group != (id == 0 ? self.group : -id)) continue;
+    if (!is_meant(*each)) continue;
     if (each->is_first() && !self.is_first()) return -EPERM;
-    if (signal != 0) send(*each, signal_info(signal, SI_USER, self.id));
+    if (signal != 0 && each.get() != &self) send(*each, info);
     result = 0;
   }
+  // The caller comes last, because SIGKILL ends it at once.
+  if (signal != 0 && is_meant(self)) send(self, info);
   return result;
 }
 

@@ -19,6 +19,10 @@ inline constexpr std::size_t kPageBytes = 4096;
 // The id of the one user, and of its group.
 inline constexpr unsigned kUserId = 1000;
 
+constexpr std::size_t whole_pages(std::size_t bytes) {
+  return (bytes + kPageBytes - 1) / kPageBytes * kPageBytes;
+}
+
 // A register.  It converts to the type of the parameter that it is passed to.
 struct Argument {
   long value = 0;

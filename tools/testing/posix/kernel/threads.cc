@@ -8,13 +8,14 @@
 #include <linux/futex.h>
 #include <linux/rseq.h>
 #include <sched.h>
-#include <sys/mman.h>
 #include <sys/syscall.h>
 #include <sys/time.h>
 
 #include "sim/plan/keyed_random.h"
 
 #include "tools/testing/posix/kernel/call_names.h"
+#include "tools/testing/posix/kernel/memory.h"
+#include "tools/testing/posix/kernel/shared_heap.h"
 #include "tools/testing/posix/kernel/traps.h"
 
 namespace holdfast::posix {
@@ -178,9 +179,7 @@ Threads::Thread& Threads::start(std::shared_ptr<Process> process,
                                 int id,
                                 const mcontext_t& registers) {
   if (free_trap_stacks_.empty()) {
-    constexpr int kHow = MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE;
-    void* const stack = ::mmap(nullptr, kTrapStackBytes, PROT_READ | PROT_WRITE, kHow, -1, 0);
-    HOLDFAST_CHECK(stack != MAP_FAILED, errno);
+    void* const stack = allocate_shared(kTrapStackBytes);
     free_trap_stacks_.emplace_back(static_cast<char*>(stack), kTrapStackBytes);
   }
   threads_.push_back({.id = id,
@@ -221,7 +220,7 @@ void Threads::end_other_threads() {
 void Threads::clear_id() {
   if (current_->id_to_clear == nullptr) return;
   *current_->id_to_clear = 0;
-  wake(current_->id_to_clear, INT_MAX);
+  wake(futex_at(current_->id_to_clear, 0), INT_MAX);
 }
 
 void Threads::end() {
@@ -236,35 +235,41 @@ long Threads::futex(const SystemCall& call) {
   const int value = call.arguments[2];
   const unsigned bits = call.arguments[5];
   const int operation = flags & FUTEX_CMD_MASK;
-  if (operation == FUTEX_WAKE || operation == FUTEX_WAKE_BITSET) return wake(word, value);
+  const Futex place = futex_at(word, flags);
+  if (operation == FUTEX_WAKE || operation == FUTEX_WAKE_BITSET) return wake(place, value);
   // Requeueing would move the waiters to another futex.  They are woken instead, which is correct
   // because every waiter must tolerate spurious wake-ups.
-  if (operation == FUTEX_REQUEUE || operation == FUTEX_CMP_REQUEUE) return wake(word, INT_MAX);
+  if (operation == FUTEX_REQUEUE || operation == FUTEX_CMP_REQUEUE) return wake(place, INT_MAX);
   const bool is_absolute = operation == FUTEX_WAIT_BITSET && bits == FUTEX_BITSET_MATCH_ANY;
   if (operation != FUTEX_WAIT && !is_absolute) return kNotModelled;
   if (!is_valid(call.arguments[3])) return -EINVAL;
   if (*word != value) return -EAGAIN;
   const clockid_t clock = (flags & FUTEX_CLOCK_REALTIME) != 0 ? CLOCK_REALTIME : CLOCK_MONOTONIC;
   Thread& self = *current_;
-  self.futex = word;
+  self.futex = place;
   try {
-    wait([&] { return self.futex == nullptr; },
+    wait([&] { return !self.futex; },
          deadline_of(clock, is_absolute ? TIMER_ABSTIME : 0, call.arguments[3]));
   } catch (const Interrupted&) {
-    self.futex = nullptr;
+    self.futex.reset();
     throw;
   }
-  return std::exchange(self.futex, nullptr) == nullptr ? 0 : -ETIMEDOUT;
+  return std::exchange(self.futex, std::nullopt) ? -ETIMEDOUT : 0;
 }
 
-long Threads::wake(const int* futex, int most) {
+Threads::Futex Threads::futex_at(const int* word, int flags) const {
+  const Futex own(process().memory.get(), reinterpret_cast<std::intptr_t>(word));
+  return (flags & FUTEX_PRIVATE_FLAG) != 0 ? own : shared_futex(word).value_or(own);
+}
+
+long Threads::wake(const Futex& futex, int most) {
   std::vector<Thread*> waiting;
   for (Thread& thread : threads_)
     if (thread.futex == futex) waiting.push_back(&thread);
   const std::size_t count = std::min(waiting.size(), static_cast<std::size_t>(most));
   const std::size_t first = sim::below(draw(), waiting.size() + 1);
   for (std::size_t i = 0; i < count; ++i)
-    waiting[(first + i) % waiting.size()]->futex = nullptr;
+    waiting[(first + i) % waiting.size()]->futex.reset();
   return static_cast<long>(count);
 }
 
@@ -308,12 +313,15 @@ bool Threads::can_run(Thread& thread) {
 }
 
 void Threads::resume(Thread& thread) {
+  move_to(thread.process->memory ? thread.process->memory->host : first_host());
   current_ = &thread;
   thread.context = fiber::jump_fcontext(thread.context, this).fctx;
   current_ = &kernel_;
 }
 
 void Threads::suspend(const std::function<bool()>* is_ready, Instant deadline) {
+  // See call_in_trap().
+  HOLDFAST_REQUIRE(is_ready == nullptr || is_shared(is_ready));
   current_->is_ready = is_ready;
   current_->deadline = deadline;
   while (true) {

@@ -47,6 +47,9 @@ class Threads {
 
   struct Ended {};
 
+  // The place of a futex's word: an address space or a piece of shared memory, and an offset in it.
+  using Futex = std::pair<const void*, std::int64_t>;
+
   struct Thread {
     SignalSet all_pending() const { return pending.set() | process->pending.set(); }
 
@@ -71,7 +74,7 @@ class Threads {
     const std::function<bool()>* is_ready = nullptr;
     Instant deadline = {};
     bool is_interruptible = false;
-    const int* futex = nullptr;
+    std::optional<Futex> futex = {};
     // Since the thread's last wait, `points` counts the chances to delay it, and `yields` counts
     // how often it has let other threads run.
     std::int64_t points = 0;
@@ -86,6 +89,9 @@ class Threads {
 
   // Answers the calls about threads, futexes, clocks and sleeping.
   long answer(const SystemCall& call);
+
+  // This returns the place of the running process's word if that lies in a shared mapping.
+  std::function<std::optional<Futex>(const int* word)> shared_futex;
 
   Instant now() const { return now_; }
 
@@ -148,7 +154,8 @@ class Threads {
 
   // --- For the running thread.
 
-  // Waits until `is_ready` holds, and returns false if the deadline came first.
+  // Waits until `is_ready` holds, and returns false if the deadline came first.  `is_ready` is
+  // called in any host (hosts.h), so it must not touch the memory of the user's code.
   bool wait(const std::function<bool()>& is_ready, Instant deadline = Instant::never());
 
   // Like wait(), but no signal ends this wait.
@@ -194,7 +201,8 @@ class Threads {
   long answer_about_time(const SystemCall& call);
   long clone(const SystemCall& call);
   long futex(const SystemCall& call);
-  long wake(const int* futex, int most);
+  Futex futex_at(const int* word, int flags) const;
+  long wake(const Futex& futex, int most);
   long sleep(clockid_t clock, int flags, const timespec* time, timespec* left);
   long get_time(clockid_t clock, timespec* time);
   Duration offset_of(clockid_t clock) const;

@@ -34,6 +34,8 @@ namespace {
 volatile char selector = SYSCALL_DISPATCH_FILTER_ALLOW;
 std::uintptr_t kernel_storage = 0;
 TrapHandler* trap_handler = nullptr;
+// This is set only on the way from call_in_trap() into its trap.
+const std::function<void()>* volatile work_of_trap = nullptr;
 
 std::uintptr_t thread_storage() {
   std::uintptr_t base = 0;
@@ -50,6 +52,10 @@ void switch_mode(char new_selector, std::uintptr_t storage) {
 // executable that is just starting has none yet.
 __attribute__((no_stack_protector)) void trap_system_call(int, siginfo_t* info, void* context) {
   KernelMode mode;
+  if (const std::function<void()>* const work = work_of_trap) {
+    work_of_trap = nullptr;
+    return (*work)();
+  }
   const greg_t* const r = static_cast<ucontext_t*>(context)->uc_mcontext.gregs;
   // The system calls of 32-bit code have other numbers, so they get -1, which is not modelled.
   const long number = info->si_arch == AUDIT_ARCH_X86_64 ? info->si_syscall : -1;
@@ -137,6 +143,23 @@ void redirect_vdso() {
   }
 }
 
+void turn_traps_on() {
+  struct sigaction action = {};
+  ::sigaction(SIGSYS, nullptr, &action);
+  // The prctl() traps all system calls, except in the first 10 bytes of `sa_restorer`.  That is the
+  // C library's code that returns from a signal handler, which needs a real system call.
+  constexpr unsigned long kRestorerBytes = 10;
+  HOLDFAST_CHECK(::prctl(PR_SET_SYSCALL_USER_DISPATCH,
+                         PR_SYS_DISPATCH_ON,
+                         action.sa_restorer,
+                         kRestorerBytes,
+                         &selector) == 0,
+                 errno);
+  const timeval tick{0, TrapHandler::kTickMs * 1000L};
+  const itimerval ticks{tick, tick};
+  ::setitimer(ITIMER_PROF, &ticks, nullptr);
+}
+
 }  // namespace
 
 [[gnu::noinline]] KernelMode::KernelMode() : selector_(selector), storage_(thread_storage()) {
@@ -214,20 +237,8 @@ void start_traps(TrapHandler& handler, void* (*first_thread)(void*), void* argum
   action.sa_sigaction = trap_system_call;
   action.sa_flags = SA_SIGINFO | SA_ONSTACK | SA_NODEFER;
   ::sigaction(SIGSYS, &action, nullptr);
-  ::sigaction(SIGSYS, nullptr, &action);
-  // The prctl() traps all system calls, except in the first 10 bytes of `sa_restorer`.  That is the
-  // C library's code that returns from a signal handler, which needs a real system call.
-  constexpr unsigned long kRestorerBytes = 10;
-  HOLDFAST_CHECK(::prctl(PR_SET_SYSCALL_USER_DISPATCH,
-                         PR_SYS_DISPATCH_ON,
-                         action.sa_restorer,
-                         kRestorerBytes,
-                         &selector) == 0,
-                 errno);
   HOLDFAST_CHECK(::prctl(PR_SET_TSC, PR_TSC_SIGSEGV) == 0, errno);
-  const timeval tick{0, TrapHandler::kTickMs * 1000L};
-  const itimerval ticks{tick, tick};
-  ::setitimer(ITIMER_PROF, &ticks, nullptr);
+  turn_traps_on();
   // fork() takes all locks of malloc before its system call, so the modelled kernel could not
   // allocate while it handles that call.  This handler makes the call before the locks are taken.
   ::pthread_atfork([] { ::syscall(SYS_fork); }, nullptr, nullptr);
@@ -236,6 +247,19 @@ void start_traps(TrapHandler& handler, void* (*first_thread)(void*), void* argum
   const int error = ::pthread_create(&thread, nullptr, first_thread, argument);
   selector = SYSCALL_DISPATCH_FILTER_ALLOW;
   HOLDFAST_CHECK(error == 0, error);
+}
+
+void restart_traps() {
+  // The inherited stack belongs to a thread of another host.
+  const stack_t none{.ss_flags = SS_DISABLE};
+  HOLDFAST_CHECK(::sigaltstack(&none, nullptr) == 0, errno);
+  turn_traps_on();
+}
+
+void call_in_trap(const std::function<void()>& work) {
+  work_of_trap = &work;
+  long number = -1;
+  asm volatile("syscall" : "+a"(number) : : "rcx", "r11", "memory");
 }
 
 void use_trap_stack(std::span<char> stack) {

@@ -5,9 +5,10 @@
 //
 // While the user's code runs, Linux turns each of its system calls into a signal (syscall user
 // dispatch), so no call has a real effect unless the model makes it.  The model has thread-local
-// storage and a malloc arena of its own, and so never needs a lock that a waiting thread holds.
+// storage and a heap of its own, and so never needs a lock that a waiting thread holds.
 
 #include <cstdint>
+#include <functional>
 #include <span>
 #include <string>
 
@@ -67,6 +68,14 @@ void prepare_for_traps();
 
 // Turns the traps on, and creates the user's first thread.  The caller goes on in kernel mode.
 void start_traps(TrapHandler& handler, void* (*first_thread)(void*), void* argument);
+
+// Turns the traps on in the child of a real fork, where Linux has turned them off.
+void restart_traps();
+
+// Calls `work` in kernel mode, on the running thread's trap stack.  The test program's threads must
+// enter the model in this way before they wait for a condition of their own, or move to another
+// host (hosts.h), because other hosts cannot reach their stacks.
+void call_in_trap(const std::function<void()>& work);
 
 // Makes the next trap run on this stack.  Each thread has its own trap stack, because a thread can
 // wait within a trap, and because some runtimes leave no room on a thread's normal stack.  When a

@@ -84,7 +84,8 @@ long FileCalls::answer_about_transfers(const SystemCall& call) {
 // which Linux is allowed to do too.
 long FileCalls::answer_about_queues(const SystemCall& call) {
   const auto& a = call.arguments;
-  const auto found = queues_.find(a[0]);
+  const int process = parts_.threads.process().id;
+  const auto found = queues_.find({process, a[0]});
   const std::shared_ptr<Completions> done = found == queues_.end() ? nullptr : found->second;
   switch (call.number) {
     case SYS_io_setup: {
@@ -93,11 +94,11 @@ long FileCalls::answer_about_queues(const SystemCall& call) {
       const long address =
           parts_.memory.map(parts_.threads.process().memory.get(), 0, kPageBytes, PROT_READ, 0);
       if (address < 0) return address;
-      queues_[address] = std::make_shared<Completions>();
+      queues_[{process, address}] = std::make_shared<Completions>();
       return store(a[1], address);
     }
     case SYS_io_destroy:
-      return queues_.erase(a[0]) == 1 ? 0 : -EINVAL;
+      return queues_.erase({process, a[0]}) == 1 ? 0 : -EINVAL;
     case SYS_io_cancel:
       return -EINVAL;
     case SYS_io_submit:

@@ -39,8 +39,8 @@ class FileCalls {
   long submit(Completions& done, const iocb& request);
 
   const Parts parts_;
-  // The queues of io_setup(), by their addresses.
-  std::map<long, std::shared_ptr<Completions>> queues_;
+  // The queues of io_setup(), by their processes and addresses.
+  std::map<std::pair<int, long>, std::shared_ptr<Completions>> queues_;
 };
 
 }  // namespace holdfast::posix

@@ -8,6 +8,8 @@
 
 #include "protocol/env/check.h"
 
+#include "tools/testing/posix/kernel/hosts.h"
+
 namespace holdfast::posix {
 
 long RemoteDisk::result_of(long error) {
@@ -16,11 +18,16 @@ long RemoteDisk::result_of(long error) {
 }
 
 long RemoteDisk::ask(const Message& request, Message* result) {
-  simulator_.send(request);
-  Message reply = simulator_.receive();
+  tell(request);
+  Message reply =
+      MemoryFolder::covers(request) ? memory_folder_.answer(request) : simulator_.receive();
   const long error = reply.numbers[0];
   if (result != nullptr) *result = std::move(reply);
   return result_of(error);
+}
+
+void RemoteDisk::tell(const Message& request) {
+  if (!MemoryFolder::covers(request)) simulator_.send(request);
 }
 
 long RemoteDisk::ask_if_it_may_fail(const Message& request) {
@@ -30,6 +37,7 @@ long RemoteDisk::ask_if_it_may_fail(const Message& request) {
 }
 
 long RemoteDisk::await(Message request) {
+  if (MemoryFolder::covers(request)) return 0;
   const std::int64_t ticket = request.numbers[0] = ++tickets_;
   simulator_.send(request);
   threads_.wait_for_disk([&] { return done_.contains(ticket); });
@@ -61,6 +69,7 @@ long RemoteDisk::changed(long result,
 
 Inode::~Inode() {
   drop_pages();
+  if (pages_ >= 0) ::close(pages_);
   if (!is_real()) disk_->tell({Message::Kind::kForget, {number()}});
 }
 
@@ -76,10 +85,7 @@ void Inode::touch() {
 long Inode::read(off_t at, std::span<char> to) {
   const off_t length = std::min(std::ssize(to), size - at);
   if (length <= 0) return 0;
-  if (view_ != nullptr) {
-    std::copy_n(view_ + at, length, to.begin());
-    return length;
-  }
+  if (pages_ >= 0) return result_of(::pread(pages_, to.data(), std::size_t(length), at));
   Message result;
   const long error = disk_->ask({Message::Kind::kRead, {number(), at, length}}, &result);
   return error != 0 ? disk_->noted(error, "read", path)
@@ -101,9 +107,10 @@ long Inode::write(off_t at, std::string_view bytes) {
   const long written = write_to_disk(at, bytes);
   if (written < 0) return written;
   if (at + written > size) set_size(at + written);
-  // This needs memmove(), because `bytes` might lie in a mapping of this very file.
-  if (view_ != nullptr) std::memmove(view_ + at, bytes.data(), static_cast<std::size_t>(written));
-  if (written_) std::copy_n(view_ + at, written, written_->begin() + at);
+  bytes = bytes.substr(0, static_cast<std::size_t>(written));
+  if (written_) std::ranges::copy(bytes, written_->begin() + at);
+  if (pages_ >= 0)
+    HOLDFAST_CHECK(::pwrite(pages_, bytes.data(), bytes.size(), at) == written, errno);
   touch();
   return written;
 }
@@ -121,6 +128,7 @@ long Inode::reserve(off_t bytes) {
 }
 
 void Inode::set_size(off_t new_size) {
+  if (is_in_memory()) HOLDFAST_CHECK(pages() >= 0, errno);
   size = new_size;
   if (pages_ >= 0) HOLDFAST_CHECK(::ftruncate(pages_, size) == 0, errno);
   if (written_) written_->resize(static_cast<std::size_t>(size));
@@ -135,32 +143,36 @@ long Inode::sync(SyncScope scope) {
 
 long Inode::pages() {
   if (pages_ >= 0) return pages_;
-  const int memory = ::memfd_create("pages", MFD_CLOEXEC);
-  if (memory < 0) return -ENFILE;
-  void* const view = ::mmap(nullptr, kSizeMax, PROT_READ | PROT_WRITE, MAP_SHARED, memory, 0);
-  HOLDFAST_CHECK(view != MAP_FAILED, errno);
-  pages_ = memory;
-  set_size(size);
-  const long got = read(0, {static_cast<char*>(view), static_cast<std::size_t>(size)});
-  view_ = static_cast<char*>(view);
-  if (got < 0) drop_pages();
-  return got < 0 ? got : pages_;
+  std::string contents(static_cast<std::size_t>(size), '\0');
+  if (const long got = read(0, contents); got < 0) return got;
+  pages_ = ::memfd_create("pages", MFD_CLOEXEC);
+  if (pages_ < 0) return -ENFILE;
+  HOLDFAST_CHECK(::pwrite(pages_, contents.data(), contents.size(), 0) == size, errno);
+  return pages_;
 }
 
 void Inode::drop_pages() {
-  if (pages_ < 0) return;
-  write_back();
-  ::munmap(std::exchange(view_, nullptr), kSizeMax);
+  if (pages_ < 0 || is_in_memory()) return;
+  if (written_) {
+    const Visit visit(first_host());
+    write_back();
+    ::munmap(std::exchange(view_, nullptr), kSizeMax);
+    written_.reset();
+  }
   ::close(std::exchange(pages_, -1));
-  written_.reset();
 }
 
 void Inode::watch_pages() {
-  if (!written_) written_.emplace(view_, static_cast<std::size_t>(size));
+  if (written_ || is_in_memory()) return;
+  const Visit visit(first_host());
+  view_ = static_cast<char*>(::mmap(nullptr, kSizeMax, PROT_READ, MAP_SHARED, pages_, 0));
+  HOLDFAST_CHECK(view_ != MAP_FAILED, errno);
+  written_.emplace(view_, static_cast<std::size_t>(size));
 }
 
 long Inode::write_back() {
   if (!written_) return 0;
+  const Visit visit(first_host());
   const std::string_view now(view_, written_->size());
   const auto differs = [&](std::size_t at) {
     return at < now.size() && written_->compare(at, kPageBytes, now.substr(at, kPageBytes)) != 0;

@@ -1,6 +1,6 @@
 #pragma once
 
-// A file or directory, as the process of a machine knows it.  No other real process changes that
+// A file or directory, as the modelled kernel knows it.  Nothing else changes that
 // machine's disk, so this knowledge cannot become outdated.
 //
 // As with a page cache, a change is visible at once, and durable only after a sync.  A sync takes
@@ -15,6 +15,7 @@
 #include <sys/stat.h>
 
 #include "tools/testing/posix/kernel/files/attributes.h"
+#include "tools/testing/posix/kernel/files/memory_folder.h"
 #include "tools/testing/posix/kernel/threads.h"
 
 namespace holdfast::posix {
@@ -33,7 +34,7 @@ class RemoteDisk {
   // Neither lets other threads run in the meantime.
   long ask(const Message& request, Message* result = nullptr);
 
-  void tell(const Message& request) { simulator_.send(request); }
+  void tell(const Message& request);
 
   // Like ask(), for a request that has an answer only if the disk may fail.
   long ask_if_it_may_fail(const Message& request);
@@ -61,6 +62,7 @@ class RemoteDisk {
 
   Simulator& simulator_;
   Threads& threads_;
+  MemoryFolder memory_folder_;
   std::int64_t tickets_ = 0;
   std::map<std::int64_t, long> done_;
   bool may_fail_ = true;
@@ -116,7 +118,7 @@ class Inode {
   long sync(SyncScope scope);
 
   // Returns a real descriptor of memory with the file's contents, for mapping it.  Reads and writes
-  // use that memory too, until drop_pages().
+  // use that memory too, until drop_pages().  A file in /dev/shm never drops its pages.
   long pages();
   void drop_pages();
 
@@ -139,11 +141,14 @@ class Inode {
   long write_to_disk(off_t at, std::string_view bytes);
   void set_size(off_t new_size);
 
+  bool is_in_memory() const { return MemoryFolder::has_file(number()); }
+
   RemoteDisk* const disk_;
   int pages_ = -1;
+  // After watch_pages(), `view_` is a mapping of the pages in the first host, and `written_` is a
+  // copy of the contents that the simulated disk has.  write_back() compares them to find the
+  // changes.
   char* view_ = nullptr;
-  // After watch_pages(), this is a copy of the contents that the simulated disk has.  write_back()
-  // compares the mapped pages with it to find the changes.
   std::optional<std::string> written_;
 };
 

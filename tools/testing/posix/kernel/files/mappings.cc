@@ -9,7 +9,7 @@ namespace holdfast::posix {
 namespace {
 
 std::span<char> pages_of(char* at, std::size_t bytes) {
-  return {at, (bytes + kPageBytes - 1) / kPageBytes * kPageBytes};
+  return {at, whole_pages(bytes)};
 }
 
 char* end_of(std::span<char> range) {
@@ -18,31 +18,50 @@ char* end_of(std::span<char> range) {
 
 }  // namespace
 
+Mappings::Mappings(Threads& threads, Memory& memory, Descriptors& descriptors)
+    : threads_(threads),
+      memory_(memory),
+      descriptors_(descriptors) {
+  threads.shared_futex = [this](const int* word) -> std::optional<Threads::Futex> {
+    char* const at = reinterpret_cast<char*>(const_cast<int*>(word));
+    for (const Mapping& each : within({at, sizeof *word}))
+      if (each.shared) return {{each.shared.get(), each.offset + (at - each.bytes.data())}};
+    return std::nullopt;
+  };
+}
+
 long Mappings::answer(const SystemCall& call) {
   const auto& a = call.arguments;
   const std::span<char> range = pages_of(a[0], a[1]);
   if (call.number == SYS_mmap && (a[3].value & MAP_ANONYMOUS) == 0) return map(call);
   if (call.number == SYS_mprotect) return protect(call, range);
   if (call.number == SYS_msync) return sync(range, a[2]);
-  const Argument result{memory_.answer(call, threads_.process().memory.get())};
+  const Argument result{memory_.answer(call, own_space())};
   if (result.value < 0) return result;
   if (call.number == SYS_munmap || (call.number == SYS_mmap && (a[3].value & MAP_FIXED) != 0))
     forget(range);
-  if (call.number != SYS_mremap) return result;
-  for (Mapping moved : within(range)) {
+  if (call.number == SYS_mmap && (a[3].value & MAP_SHARED) != 0)
+    add({pages_of(result, a[1]), std::make_shared<char>()});
+  if (call.number == SYS_mremap) note_move(range, pages_of(result, a[2]));
+  return result;
+}
+
+void Mappings::note_move(std::span<char> from, std::span<char> to) {
+  for (Mapping moved : within(from)) {
+    moved.offset += from.data() - moved.bytes.data();
+    moved.bytes = {};
     // The new mapping is added before the old one is forgotten, because forget() frees the pages of
     // a file that has no mapping left.
-    const auto kept = mappings_.insert(mappings_.end(), {{}, moved.file, moved.is_shared});
-    forget(range);
-    kept->bytes = pages_of(result, a[2]);
+    const auto kept = mappings_.insert(mappings_.end(), moved);
+    forget(from);
+    kept->bytes = to;
   }
-  return result;
 }
 
 long Mappings::map(const SystemCall& call) {
   const auto& [at, length, protection, flags, descriptor, offset] = call.arguments;
-  const bool is_shared = (flags.value & MAP_SHARED) != 0;
-  const bool writes = is_shared && (protection.value & PROT_WRITE) != 0;
+  const bool shares = (flags.value & MAP_SHARED) != 0;
+  const bool writes = shares && (protection.value & PROT_WRITE) != 0;
   const auto file = descriptors_.find<DiskFile>(descriptor);
   if (!file) return descriptors_.find(descriptor) ? -ENODEV : -EBADF;
   if (length.value == 0 || std::size_t{offset} % kPageBytes != 0) return -EINVAL;
@@ -51,18 +70,18 @@ long Mappings::map(const SystemCall& call) {
   if ((flags.value & MAP_SYNC) != 0) return threads_.decline(call, EOPNOTSUPP);
   Inode& inode = *file->inode();
   if (inode.is_directory()) return -ENODEV;
-  AddressSpace* const owner = threads_.process().memory.get();
+  AddressSpace* const owner = own_space();
   const Argument address{memory_.map(owner, at, length, PROT_NONE, flags)};
   if (address.value < 0) return address;
   const std::span<char> range = pages_of(address, length);
   forget(range);
   const long pages = inode.is_real() ? file->real_descriptor() : inode.pages();
   if (pages < 0) return pages;
-  const int how = (is_shared && !inode.is_real() ? MAP_SHARED : MAP_PRIVATE) | MAP_FIXED;
+  const int how = (shares && !inode.is_real() ? MAP_SHARED : MAP_PRIVATE) | MAP_FIXED;
   if (::mmap(address, length, protection, how, static_cast<int>(pages), offset) == MAP_FAILED)
     return -errno;
   if (!inode.is_real()) {
-    mappings_.push_back({range, file, is_shared});
+    add({range, shares ? file->inode() : nullptr, file, offset});
     if (writes) inode.watch_pages();
   } else if ((protection.value & PROT_EXEC) != 0) {
     add_code(*owner, {range, inode.real_path, offset});
@@ -73,7 +92,7 @@ long Mappings::map(const SystemCall& call) {
 long Mappings::protect(const SystemCall& call, std::span<char> range) {
   const bool writes = (call.arguments[2].value & PROT_WRITE) != 0;
   for (const Mapping& mapping : within(range)) {
-    if (!writes || !mapping.is_shared) continue;
+    if (!writes || !mapping.shared || !mapping.file) continue;
     if (!mapping.file->is_writable()) return -EACCES;
     mapping.file->inode()->watch_pages();
   }
@@ -85,7 +104,7 @@ long Mappings::sync(std::span<char> range, int flags) {
   // disk.
   if (::msync(range.data(), range.size(), flags) != 0) return -errno;
   for (const Mapping& mapping : within(range)) {
-    if ((flags & MS_SYNC) == 0 || !mapping.is_shared) continue;
+    if ((flags & MS_SYNC) == 0 || !mapping.shared || !mapping.file) continue;
     if (const long error = mapping.file->sync(SyncScope::kData)) return error;
   }
   return 0;
@@ -94,29 +113,58 @@ long Mappings::sync(std::span<char> range, int flags) {
 std::vector<Mappings::Mapping> Mappings::within(std::span<char> range) const {
   std::vector<Mapping> found;
   for (const Mapping& mapping : mappings_)
-    if (mapping.bytes.data() < end_of(range) && range.data() < end_of(mapping.bytes))
+    if (mapping.owner == own_space() && mapping.bytes.data() < end_of(range) &&
+        range.data() < end_of(mapping.bytes))
       found.push_back(mapping);
   return found;
 }
 
 void Mappings::write_back() {
   for (const Mapping& mapping : mappings_)
-    mapping.file->inode()->write_back();
+    if (mapping.file) mapping.file->inode()->write_back();
+}
+
+void Mappings::add(Mapping mapping) {
+  forget(mapping.bytes);
+  mapping.owner = own_space();
+  mappings_.push_back(std::move(mapping));
+}
+
+void Mappings::copy(const AddressSpace& from, const AddressSpace& to) {
+  for (const Mapping& mapping : mappings_)
+    if (mapping.owner == &from) mappings_.emplace_back(mapping).owner = &to;
 }
 
 void Mappings::forget(std::span<char> range) {
-  for (const auto& [bytes, file, is_shared] : within(range)) {
-    mappings_.remove_if(
-        [at = bytes.data()](const Mapping& each) { return each.bytes.data() == at; });
-    if (bytes.data() < range.data())
-      mappings_.push_back({{bytes.data(), range.data()}, file, is_shared});
-    if (end_of(range) < end_of(bytes))
-      mappings_.push_back({{end_of(range), end_of(bytes)}, file, is_shared});
-    const auto is_same = [&, &inode = file->inode()](const Mapping& each) {
-      return each.file->inode() == inode;
-    };
-    if (std::ranges::none_of(mappings_, is_same)) file->inode()->drop_pages();
+  for (const Mapping& old : within(range)) {
+    mappings_.remove_if([&](const Mapping& each) {
+      return each.owner == old.owner && each.bytes.data() == old.bytes.data();
+    });
+    if (old.bytes.data() < range.data())
+      mappings_.emplace_back(old).bytes = {old.bytes.data(), range.data()};
+    if (end_of(range) < end_of(old.bytes)) {
+      Mapping& rest = mappings_.emplace_back(old);
+      rest.bytes = {end_of(range), end_of(old.bytes)};
+      rest.offset += end_of(range) - old.bytes.data();
+    }
+    drop_if_unmapped(old.file);
   }
+}
+
+void Mappings::forget_all(const AddressSpace& owner) {
+  std::vector<std::shared_ptr<DiskFile>> files;
+  for (const Mapping& mapping : mappings_)
+    if (mapping.owner == &owner) files.push_back(mapping.file);
+  mappings_.remove_if([&](const Mapping& each) { return each.owner == &owner; });
+  for (const std::shared_ptr<DiskFile>& file : files)
+    drop_if_unmapped(file);
+}
+
+void Mappings::drop_if_unmapped(const std::shared_ptr<DiskFile>& file) const {
+  const auto is_same = [&](const Mapping& each) {
+    return each.file && each.file->inode() == file->inode();
+  };
+  if (file && std::ranges::none_of(mappings_, is_same)) file->inode()->drop_pages();
 }
 
 }  // namespace holdfast::posix

@@ -86,7 +86,7 @@ std::shared_ptr<Inode> Paths::look_up_real(const std::string& path) {
   const auto [known, is_new] = real_inodes_.try_emplace(path);
   if (!is_new) return known->second;
   std::optional<RealFiles::Found> found = real_files_.find(path);
-  if (!found && real_files_.leads_to_shown(path))
+  if (!found && (real_files_.leads_to_shown(path) || path == "/dev"))
     found = {{.number = hash_bytes(path) >> 1, .mode = S_IFDIR | 0555}};
   if (!found) return nullptr;
   const auto inode = known->second = std::make_shared<Inode>(nullptr, path);
