@@ -61,7 +61,7 @@ Kernel::Kernel(Simulator& simulator, const testing::Program& program)
       polling_(threads_, descriptors_),
       disk_(simulator, threads_),
       real_files_(simulator, program.shown),
-      paths_(threads_, descriptors_, disk_, real_files_),
+      paths_(threads_, descriptors_, disk_, real_files_, simulator),
       mappings_(threads_, memory_, descriptors_),
       segments_(threads_, memory_, mappings_),
       names_(threads_, descriptors_, disk_, paths_, real_files_),
@@ -70,7 +70,8 @@ Kernel::Kernel(Simulator& simulator, const testing::Program& program)
       loader_(memory_, real_files_, machine_),
       processes_({simulator, threads_, descriptors_, signals_, memory_, mappings_, loader_}),
       tcp_(simulator, threads_, program.timeout),
-      sockets_(threads_, descriptors_, tcp_, simulator.self(), program.nodes + program.clients) {
+      sockets_(threads_, descriptors_, tcp_, simulator.self(), program.nodes + program.clients),
+      unix_sockets_(threads_, descriptors_, paths_, names_) {
   simulator.foreign_stack = [this]() -> std::optional<std::string> {
     const AddressSpace* const memory = threads_.process().memory.get();
     return memory == nullptr ? std::nullopt : std::optional(stack_within(*memory));
@@ -152,15 +153,17 @@ long Kernel::answer(const SystemCall& call) {
     threads_.current().yields = 0;
     processes_.before_write();
   }
+  signals_.judge_fault(call);
   result = threads_.answer(call);
   if (result == kNotModelled) result = files_.answer(call);
+  if (result == kNotModelled) result = answer_about_pipes(call, descriptors_);
   if (result == kNotModelled) result = descriptors_.answer(call);
   if (result == kNotModelled) result = polling_.answer(call);
   if (result == kNotModelled) result = signals_.answer(call);
-  if (result == kNotModelled) result = answer_about_pipes(call, descriptors_);
   if (result == kNotModelled) result = answer_about_copies(call, descriptors_);
   if (result == kNotModelled) result = names_.answer(call);
   if (result == kNotModelled) result = attributes_.answer(call);
+  if (result == kNotModelled) result = unix_sockets_.answer(call);
   if (result == kNotModelled) result = sockets_.answer(call);
   if (result == kNotModelled) result = machine_.answer(call);
   if (result == kNotModelled) result = segments_.answer(call);
@@ -213,6 +216,11 @@ void Kernel::on_lock(const char* when, const void* caller) {
 
 std::uint64_t Kernel::ticks() {
   return static_cast<std::uint64_t>(threads_.read_clock().ns());
+}
+
+bool Kernel::offer_fault(const siginfo_t& info, ucontext_t& context, const char* text) {
+  SpinWatch::end(context.uc_mcontext);
+  return signals_.offer_fault(info, context, text);
 }
 
 void Kernel::on_fault(std::string_view text) {

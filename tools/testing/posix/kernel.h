@@ -14,6 +14,7 @@
 #include "tools/testing/posix/kernel/socket_calls.h"
 #include "tools/testing/posix/kernel/spin_watch.h"
 #include "tools/testing/posix/kernel/traps.h"
+#include "tools/testing/posix/kernel/unix_socket_calls.h"
 #include "tools/testing/posix/process_calls.h"
 
 namespace holdfast::posix {
@@ -40,6 +41,7 @@ class Kernel final : public TrapHandler {
   void on_system_call(const SystemCall& call) override;
   void on_lock(const char* when, const void* caller) override;
   std::uint64_t ticks() override;
+  bool offer_fault(const siginfo_t& info, ucontext_t& context, const char* text) override;
   void on_fault(std::string_view text) override;
   void on_tick(mcontext_t* registers) override;
   void on_instruction(mcontext_t& registers) override;
@@ -71,6 +73,7 @@ class Kernel final : public TrapHandler {
   ProcessCalls processes_;
   Tcp tcp_;
   SocketCalls sockets_;
+  UnixSocketCalls unix_sockets_;
   std::deque<Message> calls_;
   Message call_;
   testing::ProgramContext::Exit exit_;

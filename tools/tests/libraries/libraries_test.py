@@ -14,7 +14,7 @@ from sim_testing import call, check, expect_exit, play
 
 PAGE = (ROOT / "docs/test/libraries.md").read_text()
 STORY_LINE = re.compile(r"^[ *>]+\d+\.\d{6}s .*", re.M)
-NOT_MODELLED = ("mknod", "mknodat", "socketpair", "fork library", "clone system", "fork", "execve",
+NOT_MODELLED = ("fork library", "clone system", "fork", "execve",
                 "timer_create", "inotify_init1", "shmget")
 
 

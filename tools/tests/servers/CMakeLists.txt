@@ -1,6 +1,6 @@
 # A plain executable, which test_model_of_linux.py runs on Linux and under `holdfast-sim exec`.
 if(HOLDFAST_HAS_PROGRAM)
-  add_executable(linux_questions
+  add_executable(linux_questions local_questions.cc runtime_questions.cc
     file_questions.cc fork_questions.cc linux_questions.cc process_questions.cc questions.h socket_questions.cc)
   target_link_libraries(linux_questions PRIVATE holdfast_warnings)
   target_compile_options(linux_questions PRIVATE -O0 -fno-sanitize=all)

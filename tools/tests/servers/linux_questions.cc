@@ -45,7 +45,9 @@ int main(int argc, char** argv) {
   if (::chdir(::mkdtemp(folder.data())) != 0 || ::mkdir("q", 0755) != 0 || ::chdir("q") != 0)
     return 2;
   for (const auto ask : {questions::ask_about_files,
+                         questions::ask_about_runtimes,
                          questions::ask_about_sockets,
+                         questions::ask_about_local_channels,
                          questions::ask_about_processes,
                          questions::ask_about_forks}) {
     ask();

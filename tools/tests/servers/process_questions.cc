@@ -89,7 +89,6 @@ void ask_about_machine() {
   HOLDFAST_ASK(call(SYS_sched_get_priority_min, SCHED_FIFO) +
                call(SYS_sched_get_priority_max, SCHED_FIFO));
   for (const long number : {SYS_clone3,
-                            SYS_statx,
                             SYS_io_uring_setup,
                             SYS_membarrier,
                             SYS_get_mempolicy,

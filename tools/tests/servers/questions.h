@@ -32,6 +32,8 @@ int file_with(const char* name, const char* text = "");
 
 void ask_about_files();
 void ask_about_sockets();
+void ask_about_local_channels();
+void ask_about_runtimes();
 void ask_about_processes();
 void ask_about_forks();
 

@@ -195,6 +195,9 @@ void ask_about_options() {
   HOLDFAST_ASK(set(socket, SOL_SOCKET, SO_BROADCAST, 1) + get(socket, SOL_SOCKET, SO_BROADCAST));
   HOLDFAST_ASK(set(socket, SOL_SOCKET, 9999, 1));
   HOLDFAST_ASK(get(socket, SOL_TCP, 9999));
+  HOLDFAST_ASK(get(socket, SOL_TCP, TCP_INFO) & 0xff);
+  HOLDFAST_ASK(get(socket, SOL_IP, IP_OPTIONS));
+  HOLDFAST_ASK(set(socket, SOL_SOCKET, SO_TYPE, 1));
   HOLDFAST_ASK(call(SYS_setsockopt, socket, SOL_SOCKET, SO_KEEPALIVE, bytes, 1));
   HOLDFAST_ASK(::recv(socket, bytes, 1, MSG_ERRQUEUE));
   HOLDFAST_ASK(::recv(socket, bytes, 1, 0));

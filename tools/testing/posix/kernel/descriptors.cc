@@ -1,12 +1,14 @@
 #include "tools/testing/posix/kernel/descriptors.h"
 
 #include <algorithm>
+#include <charconv>
 
 #include <linux/close_range.h>
 #include <linux/fs.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
+#include <unistd.h>
 
 namespace holdfast::posix {
 namespace {
@@ -55,8 +57,18 @@ struct Console final : Description {
   std::string line;
 };
 
-std::span<const iovec> parts_of(const iovec* first, unsigned count) {
-  return {first, count};
+// Returns N for a path such as /dev/fd/N, and otherwise -1.
+int descriptor_named_by(std::string_view path) {
+  if (path == "/dev/stdin") return STDIN_FILENO;
+  if (path == "/dev/stdout") return STDOUT_FILENO;
+  if (path == "/dev/stderr") return STDERR_FILENO;
+  int number = -1;
+  const char* const end = path.data() + path.size();
+  for (const std::string_view folder : {"/dev/fd/", "/proc/self/fd/"})
+    if (path.starts_with(folder) &&
+        std::from_chars(path.data() + folder.size(), end, number).ptr == end)
+      return number;
+  return -1;
 }
 
 }  // namespace
@@ -88,7 +100,10 @@ void Descriptors::flush_output() {
 
 std::shared_ptr<Description> Descriptors::device(const char* path) {
   const std::string_view name = path != nullptr ? path : "";
-  if (name == "/dev/stdout" || name == "/dev/stderr") return find(name == "/dev/stdout" ? 1 : 2);
+  // A file in /proc/self/fd is left to the symbolic link there, which opens it anew.
+  if (const std::shared_ptr<Description> open = find(descriptor_named_by(name)))
+    return name.starts_with("/proc/") && (S_ISREG(open->type()) || S_ISDIR(open->type())) ? nullptr
+                                                                                          : open;
   const bool is_random = name == "/dev/urandom" || name == "/dev/random";
   if (!is_random && name != "/dev/null" && name != "/dev/zero") return nullptr;
   auto device = std::make_shared<Device>();
@@ -100,16 +115,18 @@ std::shared_ptr<Description> Descriptors::device(const char* path) {
 
 long Descriptors::answer(const SystemCall& call) {
   const auto& a = call.arguments;
-  const iovec one[]{{a[1], a[2]}};
+  iovec part{a[1], a[2]};
+  msghdr one{.msg_iov = &part, .msg_iovlen = 1};
+  msghdr many{.msg_iov = a[1], .msg_iovlen = unsigned{a[2]}};
   switch (call.number) {
     case SYS_read:
       return receive(a[0], one, 0);
     case SYS_readv:
-      return receive(a[0], parts_of(a[1], a[2]), 0);
+      return receive(a[0], many, 0);
     case SYS_write:
       return send(a[0], one, 0);
     case SYS_writev:
-      return send(a[0], parts_of(a[1], a[2]), 0);
+      return send(a[0], many, 0);
     case SYS_close:
       return close(a[0]);
     case SYS_close_range:
@@ -128,6 +145,8 @@ long Descriptors::answer(const SystemCall& call) {
     case SYS_recvmsg:
     case SYS_sendto:
     case SYS_sendmsg:
+    case SYS_recvmmsg:
+    case SYS_sendmmsg:
       if (!find(a[0])) return -EBADF;
       return find(a[0])->type() == S_IFSOCK ? answer_about_messages(call) : -ENOTSOCK;
     default:
@@ -137,18 +156,38 @@ long Descriptors::answer(const SystemCall& call) {
 
 long Descriptors::answer_about_messages(const SystemCall& call) {
   const auto& a = call.arguments;
-  const iovec one[]{{a[1], a[2]}};
-  msghdr* const message = a[1];
-  if (call.number == SYS_sendto) return send(a[0], one, a[3]);
-  if (call.number == SYS_recvfrom) {
-    if (a[4].value != 0) *static_cast<socklen_t*>(a[5]) = 0;
-    return receive(a[0], one, a[3]);
+  if (call.number == SYS_recvmmsg || call.number == SYS_sendmmsg) return transfer_many(call);
+  if (call.number == SYS_recvmsg) return receive(a[0], *static_cast<msghdr*>(a[1]), a[2]);
+  if (call.number == SYS_sendmsg) return send(a[0], *static_cast<msghdr*>(a[1]), a[2]);
+  iovec part{a[1], a[2]};
+  msghdr message{.msg_name = a[4], .msg_namelen = a[5], .msg_iov = &part, .msg_iovlen = 1};
+  if (call.number == SYS_sendto) return send(a[0], message, a[3]);
+  socklen_t* const size = a[5];
+  if (message.msg_name != nullptr) message.msg_namelen = *size;
+  const long result = receive(a[0], message, a[3]);
+  if (message.msg_name != nullptr) *size = message.msg_namelen;
+  return result;
+}
+
+long Descriptors::transfer_many(const SystemCall& call) {
+  const auto& a = call.arguments;
+  const bool sends = call.number == SYS_sendmmsg;
+  if (!sends && a[4].value != 0) return kNotModelled;
+  int flags = int{a[3]} & ~MSG_WAITFORONE;
+  long count = 0;
+  try {
+    for (mmsghdr& each : std::span(static_cast<mmsghdr*>(a[1]), unsigned{a[2]})) {
+      const long result =
+          sends ? send(a[0], each.msg_hdr, flags) : receive(a[0], each.msg_hdr, flags);
+      if (result < 0) return count > 0 ? count : result;
+      each.msg_len = static_cast<unsigned>(result);
+      ++count;
+      if ((int{a[3]} & MSG_WAITFORONE) != 0) flags |= MSG_DONTWAIT;
+    }
+  } catch (const Threads::Interrupted&) {
+    if (count == 0) throw;
   }
-  const std::span<const iovec> parts(message->msg_iov, message->msg_iovlen);
-  if (call.number == SYS_sendmsg)
-    return message->msg_controllen != 0 ? kNotModelled : send(a[0], parts, a[2]);
-  message->msg_controllen = message->msg_namelen = message->msg_flags = 0;
-  return receive(a[0], parts, a[2]);
+  return count;
 }
 
 int Descriptors::lowest_free(int least) const {
@@ -165,6 +204,15 @@ long Descriptors::add(const std::shared_ptr<Description>& description, int flags
   table()[at] = {description, (flags & O_CLOEXEC) != 0};
   description->flags |= flags & O_NONBLOCK;
   return least;
+}
+
+long Descriptors::add_pair(const std::array<std::shared_ptr<Description>, 2>& ends,
+                           int flags,
+                           int* results) {
+  if (lowest_free() < 0 || lowest_free(lowest_free() + 1) < 0) return -EMFILE;
+  for (const std::shared_ptr<Description>& end : ends)
+    *results++ = static_cast<int>(add(end, flags));
+  return 0;
 }
 
 long Descriptors::close(int descriptor) {
@@ -198,11 +246,18 @@ long Descriptors::duplicate(int from, int to, int flags) {
 }
 
 bool Descriptors::await(const Description& description, unsigned event) {
+  return await(description, event, [&] {
+    return (description.events() & (event | POLLERR | POLLHUP)) != 0;
+  });
+}
+
+bool Descriptors::await(const Description& description,
+                        unsigned event,
+                        const std::function<bool()>& is_ready) {
   if ((description.flags & O_NONBLOCK) != 0) return false;
   const Duration timeout = event == POLLIN ? description.read_timeout : description.write_timeout;
   try {
-    return threads_.wait([&] { return (description.events() & (event | POLLERR | POLLHUP)) != 0; },
-                         threads_.now() + timeout);
+    return threads_.wait(is_ready, threads_.now() + timeout);
   } catch (Threads::Interrupted& interruption) {
     interruption.may_restart = timeout == Duration::max();
     throw;
@@ -218,10 +273,17 @@ long Descriptors::receive_some(Description& from, std::span<char> to, int flags)
   }
 }
 
-long Descriptors::receive(int descriptor, std::span<const iovec> parts, int flags) {
+long Descriptors::receive(int descriptor, msghdr& message, int flags) {
   const std::shared_ptr<Description> from = find(descriptor);
   if (!from || !from->is_readable()) return -EBADF;
-  if (!from->accepts(parts)) return -EINVAL;
+  if (const long result = from->receive_message(message, flags); result != kNotModelled)
+    return result;
+  message.msg_controllen = message.msg_namelen = message.msg_flags = 0;
+  return receive_bytes(*from, {message.msg_iov, message.msg_iovlen}, flags);
+}
+
+long Descriptors::receive_bytes(Description& from, std::span<const iovec> parts, int flags) {
+  if (!from.accepts(parts)) return -EINVAL;
   // The model has no socket option that queues errors, so the error queue is always empty.
   if ((flags & MSG_ERRQUEUE) != 0) return -EAGAIN;
   if ((flags & ~(MSG_DONTWAIT | MSG_PEEK | MSG_WAITALL | MSG_NOSIGNAL | MSG_CMSG_CLOEXEC)) != 0)
@@ -231,9 +293,9 @@ long Descriptors::receive(int descriptor, std::span<const iovec> parts, int flag
     for (const iovec& part : parts) {
       for (std::span rest(static_cast<char*>(part.iov_base), part.iov_len); !rest.empty();) {
         const bool has_more =
-            from->type() == S_IFREG || !from->unread().empty() || (flags & MSG_WAITALL) != 0;
+            from.type() == S_IFREG || !from.unread().empty() || (flags & MSG_WAITALL) != 0;
         if (total > 0 && (!has_more || (flags & MSG_PEEK) != 0)) return total;
-        const long got = receive_some(*from, rest, flags);
+        const long got = receive_some(from, rest, flags);
         if (got <= 0) return total > 0 ? total : got;
         total += got;
         rest = rest.subspan(static_cast<std::size_t>(got));
@@ -245,9 +307,18 @@ long Descriptors::receive(int descriptor, std::span<const iovec> parts, int flag
   return total;
 }
 
-long Descriptors::send(int descriptor, std::span<const iovec> parts, int flags) {
+long Descriptors::break_pipe(int flags) {
+  if ((flags & MSG_NOSIGNAL) == 0)
+    threads_.current().pending.add(signal_info(SIGPIPE, SI_USER, threads_.process().id));
+  return -EPIPE;
+}
+
+long Descriptors::send(int descriptor, const msghdr& message, int flags) {
   const std::shared_ptr<Description> to = find(descriptor);
   if (!to || !to->is_writable()) return -EBADF;
+  if (const long result = to->send_message(message, flags); result != kNotModelled) return result;
+  if (message.msg_controllen != 0) return kNotModelled;
+  const std::span<const iovec> parts(message.msg_iov, message.msg_iovlen);
   if (!to->accepts(parts)) return -EINVAL;
   if ((flags & ~(MSG_DONTWAIT | MSG_NOSIGNAL | MSG_MORE | MSG_EOR)) != 0) return kNotModelled;
   const bool blocks = (flags & MSG_DONTWAIT) == 0 && (to->flags & O_NONBLOCK) == 0;
@@ -258,9 +329,7 @@ long Descriptors::send(int descriptor, std::span<const iovec> parts, int flags) 
     while (total < bytes.size() || bytes.empty()) {
       const long put = to->write(std::string_view(bytes).substr(total));
       if (put == -EAGAIN && blocks && await(*to, POLLOUT)) continue;
-      if (put == -EPIPE && total == 0 && (flags & MSG_NOSIGNAL) == 0)
-        threads_.current().pending.add(signal_info(SIGPIPE, SI_USER, threads_.process().id));
-      if (put < 0 && total == 0) return put;
+      if (put < 0 && total == 0) return put == -EPIPE ? break_pipe(flags) : put;
       if (put > 0) total += static_cast<std::size_t>(put);
       if (put <= 0 || !blocks || to->type() == S_IFREG) break;
     }
@@ -271,13 +340,33 @@ long Descriptors::send(int descriptor, std::span<const iovec> parts, int flags) 
   return static_cast<long>(total);
 }
 
+void Descriptors::set_status_flags(const std::shared_ptr<Description>& description,
+                                   int mask,
+                                   int flags) {
+  if ((flags & mask & ~description->flags & O_ASYNC) != 0)
+    signalling_.emplace_back(description, description->wake_ups(POLLIN));
+  description->flags = (description->flags & ~mask) | (flags & mask);
+}
+
+std::vector<int> Descriptors::take_owners_to_signal() {
+  std::erase_if(signalling_, [](const auto& each) {
+    return each.first.expired() || (each.first.lock()->flags & O_ASYNC) == 0;
+  });
+  std::vector<int> owners;
+  for (auto& [description, seen] : signalling_) {
+    const std::shared_ptr<Description> open = description.lock();
+    if (std::exchange(seen, open->wake_ups(POLLIN)) != open->wake_ups(POLLIN))
+      owners.push_back(open->owner);
+  }
+  return owners;
+}
+
 long Descriptors::control(const SystemCall& call) {
   const int command = call.arguments[1];
   const int argument = call.arguments[2];
   const std::shared_ptr<Description> description = find(call.arguments[0]);
   if (!description) return -EBADF;
   Process::Slot& slot = table()[unsigned{call.arguments[0]}];
-  constexpr int kChangeable = O_NONBLOCK | O_APPEND | O_DIRECT;
   switch (command) {
     case F_DUPFD:
     case F_DUPFD_CLOEXEC:
@@ -291,8 +380,14 @@ long Descriptors::control(const SystemCall& call) {
     case F_GETFL:
       return description->flags;
     case F_SETFL:
-      if ((argument & O_ASYNC) != 0) return kNotModelled;
-      description->flags = (description->flags & ~kChangeable) | (argument & kChangeable);
+      set_status_flags(description, O_NONBLOCK | O_APPEND | O_DIRECT | O_ASYNC, argument);
+      return 0;
+    case F_GETOWN_EX:
+      return store(call.arguments[2], f_owner_ex{F_OWNER_PID, description->owner});
+    case F_SETOWN:
+      // A negative id names a process group.
+      if (argument < 0) return threads_.decline(call, EINVAL);
+      description->owner = argument;
       return 0;
     case F_SET_RW_HINT:
       return 0;
@@ -308,12 +403,14 @@ long Descriptors::control_device(const SystemCall& call) {
   if (!description) return -EBADF;
   switch (request) {
     case FIONBIO:
-      description->flags = (description->flags & ~O_NONBLOCK) | (*argument != 0 ? O_NONBLOCK : 0);
+    case FIOASYNC:
+      set_status_flags(
+          description, request == FIONBIO ? O_NONBLOCK : O_ASYNC, *argument != 0 ? ~0 : 0);
       return 0;
     case FIONREAD:
-      if (description->type() == S_IFREG) return -ENOTTY;
-      *argument = static_cast<int>(description->unread().size());
-      return 0;
+      return store(call.arguments[2], static_cast<int>(description->unread_bytes()));
+    case SIOCATMARK:
+      return description->type() == S_IFSOCK ? store(call.arguments[2], 0) : -ENOTTY;
     case TIOCOUTQ:
       if (description->type() != S_IFSOCK) return -ENOTTY;
       *argument = static_cast<int>(description->unsent());
@@ -324,7 +421,11 @@ long Descriptors::control_device(const SystemCall& call) {
       return 0;
     // No simulated descriptor is a terminal, so these requests for terminals always fail.
     case TCGETS:
+    case TCSETS:
+    case TCSETSW:
+    case TCSETSF:
     case TIOCGWINSZ:
+    case TIOCSPGRP:
     case TIOCGPGRP:
       return -ENOTTY;
     case FICLONE:

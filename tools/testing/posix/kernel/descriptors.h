@@ -9,6 +9,7 @@
 
 #include <fcntl.h>
 #include <poll.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/uio.h>
 
@@ -28,6 +29,15 @@ class Description {
 
   // Returns the bytes that a stream has received, without taking them.
   virtual std::string_view unread() const { return {}; }
+
+  // Returns the result of FIONREAD.
+  virtual std::size_t unread_bytes() const { return unread().size(); }
+
+  // A description whose data is more than a stream of bytes overrides these two, and not read() and
+  // write().  They do all that recvmsg() and sendmsg() do, and so may wait.
+  virtual long receive_message(msghdr&, int /*how*/) { return kNotModelled; }
+
+  virtual long send_message(const msghdr&, int /*how*/) { return kNotModelled; }
 
   // Returns the events of poll() that hold.
   virtual unsigned events() const { return POLLIN | POLLOUT; }
@@ -56,6 +66,8 @@ class Description {
 
   // The access mode and status flags of open().
   int flags = O_RDWR;
+  // The process that gets SIGIO while `flags` has O_ASYNC.
+  int owner = 0;
   Duration read_timeout = Duration::max();
   Duration write_timeout = Duration::max();
 };
@@ -79,6 +91,9 @@ class Descriptors {
   // in `flags` have an effect.
   long add(const std::shared_ptr<Description>& description, int flags, int least = 0);
 
+  // Adds both descriptions, or neither.  Returns 0 or -EMFILE.
+  long add_pair(const std::array<std::shared_ptr<Description>, 2>& ends, int flags, int* results);
+
   // Returns the descriptor that add() would take, or -EMFILE.
   int lowest_free(int least = 0) const;
 
@@ -97,6 +112,15 @@ class Descriptors {
   // timeout.
   bool await(const Description& description, unsigned event);
 
+  // The same, but `event` only chooses the timeout, and the wait is for `is_ready`.
+  bool await(const Description& description, unsigned event, const std::function<bool()>& is_ready);
+
+  // Returns -EPIPE, and raises SIGPIPE unless these flags of send() forbid it.
+  long break_pipe(int flags);
+
+  // Returns the processes that are due a SIGIO, because one of their descriptions has had an event.
+  std::vector<int> take_owners_to_signal();
+
  private:
   std::vector<Process::Slot>& table() const { return threads_.process().descriptors; }
 
@@ -104,9 +128,12 @@ class Descriptors {
   long close(int descriptor);
   long close_range(unsigned first, unsigned last, int flags);
   // `flags` are those of recv() and send().
-  long receive(int descriptor, std::span<const iovec> parts, int flags);
+  long receive(int descriptor, msghdr& message, int flags);
+  long receive_bytes(Description& from, std::span<const iovec> parts, int flags);
   long receive_some(Description& from, std::span<char> to, int flags);
-  long send(int descriptor, std::span<const iovec> parts, int flags);
+  long send(int descriptor, const msghdr& message, int flags);
+  long transfer_many(const SystemCall& call);
+  void set_status_flags(const std::shared_ptr<Description>& description, int mask, int flags);
   long duplicate(int from, int to, int flags);
   long control(const SystemCall& call);
   long control_device(const SystemCall& call);
@@ -114,6 +141,8 @@ class Descriptors {
   Simulator& simulator_;
   Threads& threads_;
   MachineCalls& machine_;
+  // The descriptions with O_ASYNC, and their wake_ups() at the last SIGIO.
+  std::vector<std::pair<std::weak_ptr<Description>, std::uint64_t>> signalling_;
 };
 
 std::string joined(std::span<const iovec> parts);

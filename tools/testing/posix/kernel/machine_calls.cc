@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
+#include <linux/capability.h>
 #include <sched.h>
+#include <sys/personality.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <sys/sysinfo.h>
@@ -21,6 +23,29 @@ long keep_ids(std::span<const Argument> ids) {
   const auto is_own = [](Argument id) { return unsigned{id} == kUserId || int{id} == -1; };
   return std::ranges::all_of(ids, is_own) ? 0 : -EPERM;
 }
+
+// Answers capget() and capset().  A process has no capabilities, and can get none.
+long keep_capabilities(const SystemCall& call) {
+  __user_cap_header_struct& header = *static_cast<__user_cap_header_struct*>(call.arguments[0]);
+  __user_cap_data_struct* const first = call.arguments[1];
+  const bool is_old = header.version == _LINUX_CAPABILITY_VERSION_1;
+  if (!is_old && header.version != _LINUX_CAPABILITY_VERSION_2 &&
+      header.version != _LINUX_CAPABILITY_VERSION_3) {
+    header.version = _LINUX_CAPABILITY_VERSION_3;
+    return first == nullptr && call.number == SYS_capget ? 0 : -EINVAL;
+  }
+  for (__user_cap_data_struct& sets : std::span(first, first == nullptr ? 0 : is_old ? 1 : 2)) {
+    if (call.number == SYS_capget) sets = {};
+    if ((sets.effective | sets.permitted | sets.inheritable) != 0) return -EPERM;
+  }
+  return 0;
+}
+
+// The argument of sched_getattr(), for a thread with the usual policy.
+struct SchedulingAttributes {
+  std::uint32_t size = sizeof(SchedulingAttributes);
+  std::array<std::uint32_t, 11> rest{};
+};
 
 // The clock is reported as synchronised, and cannot be set.
 long describe_clock(timex* clock) {
@@ -60,21 +85,55 @@ long MachineCalls::answer(const SystemCall& call) {
       return set_limit(a[0], a[1], nullptr);
     case SYS_prlimit64:
       return set_limit(a[1], a[2], a[3]);
-    // These calls need no model, because after ENOSYS the C library falls back to older calls.
+    // This call needs no model, because after ENOSYS the C library falls back to an older one.
     case SYS_clone3:
-    case SYS_statx:
       return -ENOSYS;
-    case SYS_io_uring_setup:
-    case SYS_membarrier:
-    case SYS_get_mempolicy:
-    case SYS_set_mempolicy:
-    case SYS_mbind:
-    case SYS_openat2:
-    case SYS_pidfd_open:
-      return threads_.decline(call, ENOSYS);
     default:
-      return answer_about_user(call);
+      return refuse_optional(call);
   }
+}
+
+long MachineCalls::refuse_optional(const SystemCall& call) {
+  // Linux can be built without these calls.
+  constexpr std::array kOptional{SYS_io_uring_setup,
+                                 SYS_membarrier,
+                                 SYS_get_mempolicy,
+                                 SYS_set_mempolicy,
+                                 SYS_mbind,
+                                 SYS_move_pages,
+                                 SYS_migrate_pages,
+                                 SYS_openat2,
+                                 SYS_pidfd_open,
+                                 SYS_pkey_alloc,
+                                 SYS_pkey_free,
+                                 SYS_pkey_mprotect,
+                                 SYS_add_key,
+                                 SYS_request_key,
+                                 SYS_keyctl,
+                                 SYS_seccomp,
+                                 SYS_landlock_create_ruleset,
+                                 SYS_name_to_handle_at,
+                                 SYS_kcmp,
+                                 SYS_futex_waitv};
+  // These need privileges, at least in a container.
+  constexpr std::array kPrivileged{SYS_setgroups,
+                                   SYS_chroot,
+                                   SYS_mount,
+                                   SYS_umount2,
+                                   SYS_unshare,
+                                   SYS_setns,
+                                   SYS_sethostname,
+                                   SYS_settimeofday,
+                                   SYS_clock_settime,
+                                   SYS_syslog,
+                                   SYS_ptrace,
+                                   SYS_bpf,
+                                   SYS_perf_event_open,
+                                   SYS_userfaultfd,
+                                   SYS_fanotify_init};
+  if (std::ranges::count(kOptional, call.number) != 0) return threads_.decline(call, ENOSYS);
+  if (std::ranges::count(kPrivileged, call.number) != 0) return threads_.decline(call, EPERM);
+  return answer_about_user(call);
 }
 
 long MachineCalls::answer_about_user(const SystemCall& call) {
@@ -84,6 +143,8 @@ long MachineCalls::answer_about_user(const SystemCall& call) {
     case SYS_geteuid:
     case SYS_getgid:
     case SYS_getegid:
+    case SYS_setfsuid:
+    case SYS_setfsgid:
       return kUserId;
     case SYS_getresuid:
     case SYS_getresgid:
@@ -93,9 +154,17 @@ long MachineCalls::answer_about_user(const SystemCall& call) {
     case SYS_setuid:
     case SYS_setgid:
       return keep_ids(std::span(a).first(1));
+    case SYS_setreuid:
+    case SYS_setregid:
+      return keep_ids(std::span(a).first(2));
     case SYS_setresuid:
     case SYS_setresgid:
       return keep_ids(std::span(a).first(3));
+    case SYS_capget:
+    case SYS_capset:
+      return keep_capabilities(call);
+    case SYS_personality:
+      return int{a[0]} == -1 || int{a[0]} == PER_LINUX ? 0 : threads_.decline(call, EPERM);
     case SYS_umask:
       return std::exchange(threads_.process().umask, mode_t{a[0]} & 0777);
     default:
@@ -112,8 +181,15 @@ long MachineCalls::answer_about_scheduling(const SystemCall& call) {
     case SYS_sched_setaffinity:
     case SYS_sched_setscheduler:
     case SYS_sched_getscheduler:
+    case SYS_sched_setparam:
+    case SYS_sched_setattr:
     case SYS_ioprio_set:
+    case SYS_ioprio_get:
       return 0;
+    case SYS_sched_getattr:
+      return store(a[1], SchedulingAttributes{});
+    case SYS_sched_rr_get_interval:
+      return store(a[1], timespec{0, 4'000'000});
     case SYS_getpriority:
       return NZERO;
     case SYS_sched_get_priority_min:
@@ -143,6 +219,16 @@ long MachineCalls::control(const SystemCall& call) {
       return 0;
     case PR_GET_PDEATHSIG:
       return store(call.arguments[1], threads_.process().signal_at_parents_end);
+    case PR_GET_DUMPABLE:
+    case PR_GET_THP_DISABLE:
+      return 1;
+    case PR_CAPBSET_READ:
+      return call.arguments[1].value > CAP_LAST_CAP ? -EINVAL : 0;
+    case PR_GET_KEEPCAPS:
+    case PR_GET_SECCOMP:
+    case PR_GET_SECUREBITS:
+    case PR_SET_KEEPCAPS:
+    case PR_SET_THP_DISABLE:
     case PR_SET_NAME:
     case PR_SET_DUMPABLE:
     case PR_SET_TIMERSLACK:

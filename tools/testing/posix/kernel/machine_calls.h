@@ -23,6 +23,7 @@ class MachineCalls {
   rlimit limit_of(int resource) const;
 
  private:
+  long refuse_optional(const SystemCall& call);
   long answer_about_user(const SystemCall& call);
   long answer_about_scheduling(const SystemCall& call);
   long set_limit(int resource, const rlimit* wanted, rlimit* before);

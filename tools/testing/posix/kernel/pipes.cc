@@ -1,62 +1,13 @@
 #include "tools/testing/posix/kernel/pipes.h"
 
+#include <bit>
 #include <cstring>
 
 #include <sys/eventfd.h>
-#include <sys/socket.h>
 #include <sys/syscall.h>
 
 namespace holdfast::posix {
 namespace {
-
-struct PipeEnd final : Description {
-  static constexpr std::size_t kCapacity = 64 << 10;
-
-  ~PipeEnd() override {
-    if (other != nullptr) other->other = nullptr;
-  }
-
-  long read(std::span<char> to) override {
-    if (received.empty()) return other == nullptr ? 0 : -EAGAIN;
-    const std::size_t got = received.copy(to.data(), to.size());
-    received.erase(0, got);
-    if (other != nullptr) ++other->departures;
-    return static_cast<long>(got);
-  }
-
-  long write(std::string_view bytes) override {
-    if (other == nullptr) return -EPIPE;
-    // A write of up to PIPE_BUF bytes is atomic.
-    if (room() < std::min<std::size_t>(bytes.size(), PIPE_BUF)) return -EAGAIN;
-    bytes = bytes.substr(0, room());
-    other->received += bytes;
-    ++other->arrivals;
-    return std::ssize(bytes);
-  }
-
-  std::string_view unread() const override { return received; }
-
-  unsigned events() const override {
-    const int access = flags & O_ACCMODE;
-    const unsigned in = received.empty() ? 0 : POLLIN;
-    if (other != nullptr) return in | (access != O_RDONLY && room() >= PIPE_BUF ? POLLOUT : 0);
-    if (access == O_RDWR) return POLLIN | POLLOUT | POLLHUP | POLLRDHUP;
-    return access == O_RDONLY ? in | POLLHUP : POLLOUT | POLLERR;
-  }
-
-  std::uint64_t wake_ups(unsigned wanted) const override {
-    return arrivals + ((wanted & POLLOUT) != 0 ? departures : 0) + (other == nullptr ? 1 : 0);
-  }
-
-  mode_t type() const override { return (flags & O_ACCMODE) == O_RDWR ? S_IFSOCK : S_IFIFO; }
-
-  std::size_t room() const { return kCapacity - other->received.size(); }
-
-  PipeEnd* other = nullptr;
-  std::string received;
-  std::uint64_t arrivals = 0;
-  std::uint64_t departures = 0;
-};
 
 struct EventCounter final : Description {
   long read(std::span<char> to) override {
@@ -86,28 +37,110 @@ struct EventCounter final : Description {
   bool is_semaphore = false;
 };
 
-long make_pair(Descriptors& descriptors, int* results, int flags, std::array<int, 2> access) {
-  const std::array ends{std::make_shared<PipeEnd>(), std::make_shared<PipeEnd>()};
-  for (std::size_t i = 0; i < ends.size(); ++i) {
-    ends[i]->other = ends[1 - i].get();
-    ends[i]->flags = access[i];
-    results[i] = static_cast<int>(descriptors.add(ends[i], flags));
-  }
-  return std::min(results[1], 0);
+long make_pipe(Descriptors& descriptors, int* results, int flags) {
+  if ((flags & O_DIRECT) != 0) return kNotModelled;
+  const auto pipe = std::make_shared<Pipe>();
+  return descriptors.add_pair(
+      {std::make_shared<PipeEnd>(pipe, O_RDONLY), std::make_shared<PipeEnd>(pipe, O_WRONLY)},
+      flags,
+      results);
+}
+
+long resize_pipe(Pipe& pipe, unsigned wanted) {
+  if (wanted > 1 << 20) return -EPERM;
+  const std::size_t capacity = std::bit_ceil(std::max<std::size_t>(wanted, kPageBytes));
+  return capacity < pipe.bytes.size() ? -EBUSY : static_cast<long>(pipe.capacity = capacity);
 }
 
 }  // namespace
+
+void Pipe::put(std::string_view more) {
+  bytes += more;
+  ++arrivals;
+}
+
+void Pipe::drop(std::size_t count) {
+  bytes.erase(0, count);
+  ++departures;
+}
+
+PipeEnd::PipeEnd(std::shared_ptr<Pipe> its_pipe, int access)
+    : pipe(std::move(its_pipe)),
+      earlier_writers(pipe->writers == 0 ? pipe->writers_opened : 0) {
+  flags = access;
+  if (is_readable()) {
+    ++pipe->readers;
+    ++pipe->readers_opened;
+  }
+  if (is_writable()) {
+    ++pipe->writers;
+    ++pipe->writers_opened;
+  }
+}
+
+PipeEnd::~PipeEnd() {
+  if (is_readable() && --pipe->readers == 0) ++pipe->departures;
+  if (is_writable() && --pipe->writers == 0) ++pipe->arrivals;
+}
+
+long PipeEnd::read(std::span<char> to) {
+  if (pipe->bytes.empty()) return pipe->writers == 0 ? 0 : -EAGAIN;
+  const std::size_t got = pipe->bytes.copy(to.data(), to.size());
+  pipe->drop(got);
+  return static_cast<long>(got);
+}
+
+long PipeEnd::write(std::string_view bytes) {
+  if (pipe->readers == 0) return -EPIPE;
+  // A write of up to PIPE_BUF bytes is atomic.
+  if (pipe->room() < std::min<std::size_t>(bytes.size(), PIPE_BUF)) return -EAGAIN;
+  bytes = bytes.substr(0, pipe->room());
+  pipe->put(bytes);
+  return std::ssize(bytes);
+}
+
+unsigned PipeEnd::events() const {
+  unsigned all = 0;
+  if (is_readable() && !pipe->bytes.empty()) all |= POLLIN;
+  if (is_readable() && pipe->writers == 0 && pipe->writers_opened != earlier_writers)
+    all |= POLLHUP;
+  if (is_writable() && pipe->room() >= PIPE_BUF) all |= POLLOUT;
+  if (is_writable() && pipe->readers == 0) all |= POLLERR;
+  return all;
+}
+
+std::uint64_t PipeEnd::wake_ups(unsigned) const {
+  return (is_readable() ? pipe->arrivals : 0) + (is_writable() ? pipe->departures : 0);
+}
+
+long open_pipe(const std::shared_ptr<Pipe>& pipe,
+               int flags,
+               Threads& threads,
+               Descriptors& descriptors) {
+  const int access = flags & O_ACCMODE;
+  const bool blocks = (flags & O_NONBLOCK) == 0;
+  if (access == O_WRONLY && !blocks && pipe->readers == 0) return -ENXIO;
+  const auto end = std::make_shared<PipeEnd>(pipe, access);
+  const std::uint64_t& others = access == O_RDONLY ? pipe->writers_opened : pipe->readers_opened;
+  if (blocks && (pipe->readers == 0 || pipe->writers == 0))
+    threads.wait([&others, before = others] { return others != before; });
+  return descriptors.add(end, flags);
+}
 
 long answer_about_pipes(const SystemCall& call, Descriptors& descriptors) {
   const auto& a = call.arguments;
   switch (call.number) {
     case SYS_pipe:
-      return make_pair(descriptors, a[0], 0, {O_RDONLY, O_WRONLY});
+      return make_pipe(descriptors, a[0], 0);
     case SYS_pipe2:
-      return make_pair(descriptors, a[0], a[1], {O_RDONLY, O_WRONLY});
-    case SYS_socketpair:
-      if ((int{a[1]} & ~(SOCK_NONBLOCK | SOCK_CLOEXEC)) != SOCK_STREAM) return kNotModelled;
-      return make_pair(descriptors, a[3], a[1], {O_RDWR, O_RDWR});
+      return make_pipe(descriptors, a[0], a[1]);
+    case SYS_fcntl: {
+      if (int{a[1]} != F_GETPIPE_SZ && int{a[1]} != F_SETPIPE_SZ) return kNotModelled;
+      const auto end = descriptors.find<PipeEnd>(a[0]);
+      if (!end) return -EBADF;
+      return int{a[1]} == F_SETPIPE_SZ ? resize_pipe(*end->pipe, a[2])
+                                       : static_cast<long>(end->pipe->capacity);
+    }
     case SYS_eventfd:
       return answer_about_pipes({SYS_eventfd2, {a[0]}}, descriptors);
     case SYS_eventfd2: {

@@ -24,6 +24,8 @@ constexpr SignalSet kHarmless =
     signal_bit(SIGCHLD) | signal_bit(SIGURG) | signal_bit(SIGWINCH) | signal_bit(SIGCONT);
 constexpr SignalSet kStopping =
     signal_bit(SIGSTOP) | signal_bit(SIGTSTP) | signal_bit(SIGTTIN) | signal_bit(SIGTTOU);
+constexpr SignalSet kFaults =
+    signal_bit(SIGSEGV) | signal_bit(SIGBUS) | signal_bit(SIGFPE) | signal_bit(SIGILL);
 
 // What a handler finds on its stack.  The floating-point registers lie above it.
 struct HandlerFrame {
@@ -249,9 +251,12 @@ long Signals::set_timer(int which, const itimerval* wanted, itimerval* before) {
 }
 
 Instant Signals::on_time() {
-  Instant next = Instant::never();
+  const std::vector<int> owners = descriptors_.take_owners_to_signal();
+  Instant next = owners.empty() ? Instant::never() : threads_.now();
   for (const std::shared_ptr<Process>& process : threads_.processes()) {
     if (process->has_ended) continue;
+    if (std::ranges::count(owners, process->id) != 0)
+      send(*process, signal_info(SIGIO, SI_KERNEL, 0));
     if (process->alarm <= threads_.now()) {
       const Duration interval = process->alarm_interval;
       process->alarm = interval == Duration() ? Instant::never() : threads_.now() + interval;
@@ -296,6 +301,11 @@ void Signals::deliver(const SystemCall& call, std::optional<Threads::Interrupted
         simulator_.crash(
             "SIGPIPE has killed the process: it wrote to a closed connection or pipe.  Ignore "
             "that\nsignal, or send with MSG_NOSIGNAL.");
+      // A handler that has reported a fault often ends by raising its signal again.
+      if ((signal_bit(signal) & kFaults) != 0 && info.si_pid == self.process->id)
+        simulator_.crash(
+            fmt::format("The process has killed itself with SIG{}, as it does after a fault.",
+                        ::sigabbrev_np(signal)));
       return threads_.end_process(*self.process, signal);
     }
     if (interruption && interruption->may_restart && (action.flags & SA_RESTART) != 0 &&
@@ -306,6 +316,34 @@ void Signals::deliver(const SystemCall& call, std::optional<Threads::Interrupted
   }
   if (interruption) repeat_call();
   self.blocked = std::exchange(self.blocked_after_call, std::nullopt).value_or(self.blocked);
+}
+
+bool Signals::offer_fault(const siginfo_t& info, ucontext_t& context, const char* text) {
+  const Threads::Thread& self = threads_.current();
+  const std::uint64_t handler =
+      self.process->actions.at(static_cast<std::size_t>(info.si_signo)).handler;
+  if (handler <= kIgnoringHandler || (self.blocked & signal_bit(info.si_signo)) != 0) return false;
+  faults_[self.id] = {info.si_signo, text};
+  // The lowest bit of this register tells whether the page is in real memory, which does not
+  // repeat.
+  context.uc_mcontext.gregs[REG_ERR] &= ~1L;
+  enter_handler(context, info);
+  return true;
+}
+
+void Signals::judge_fault(const SystemCall& call) {
+  constexpr std::array kWaits{
+      SYS_futex, SYS_epoll_wait, SYS_epoll_pwait, SYS_poll, SYS_exit, SYS_execve};
+  const Threads::Thread& self = threads_.current();
+  const auto found = faults_.find(self.id);
+  if (found == faults_.end()) return;
+  const auto [signal, text] = found->second;
+  if (call.number == SYS_exit_group && int{call.arguments[0]} != 0)
+    simulator_.crash(
+        fmt::format("{}  It has then exited with the status {}.", text, int{call.arguments[0]}));
+  // The signal is blocked while its handler runs.
+  if (std::ranges::count(kWaits, call.number) != 0 && (self.blocked & signal_bit(signal)) == 0)
+    faults_.erase(found);
 }
 
 void Signals::enter_handler(ucontext_t& context, const siginfo_t& info) {

@@ -1,7 +1,7 @@
 #pragma once
 
-// Signals and the timers that send them.  A handler runs when a system call returns, and a signal
-// interrupts a call that waits.
+// Signals and the timers that send them.  A handler runs when a system call returns or an
+// instruction faults, and a signal interrupts a call that waits.
 
 #include <sys/time.h>
 
@@ -19,12 +19,20 @@ class Signals {
   // have the result of the call.  An interrupted call may be made again afterwards.
   void deliver(const SystemCall& call, std::optional<Threads::Interrupted> interruption);
 
+  // Implements TrapHandler::offer_fault().
+  bool offer_fault(const siginfo_t& info, ucontext_t& context, const char* text);
+
+  // Some handlers make a fault an exception of their language, and others report it and exit.  So
+  // this fails the run if `call` exits with an error, and the thread has not gone back to waiting
+  // for work since its last fault.
+  void judge_fault(const SystemCall& call);
+
   // Answers rt_sigreturn(), which sets all registers.
   void return_from_handler(const SystemCall& call);
 
   void send(Process& to, const siginfo_t& info);
 
-  // Sends the signals of timers that are due, and returns when the next one is.
+  // Sends SIGIO and the signals of timers that are due, and returns when the next one is.
   Instant on_time();
 
  private:
@@ -44,6 +52,8 @@ class Signals {
   Simulator& simulator_;
   Threads& threads_;
   Descriptors& descriptors_;
+  // The signal and the text of each fault that judge_fault() still watches, by the thread's id.
+  std::map<int, std::pair<int, const char*>> faults_;
 };
 
 }  // namespace holdfast::posix

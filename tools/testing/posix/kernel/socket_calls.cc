@@ -4,58 +4,13 @@
 #include <cstring>
 
 #include <arpa/inet.h>
-#include <netinet/tcp.h>
 #include <sys/syscall.h>
 
 #include "scenarios/subjects/definition/history_text.h"
+#include "tools/testing/posix/kernel/socket_options.h"
 
 namespace holdfast::posix {
 namespace {
-
-// A socket option is identified by its level and its name.
-using SocketOption = std::pair<int, int>;
-
-constexpr SocketOption kKeepalive{SOL_SOCKET, SO_KEEPALIVE};
-constexpr SocketOption kKeepIdle{IPPROTO_TCP, TCP_KEEPIDLE};
-constexpr SocketOption kUserTimeout{IPPROTO_TCP, TCP_USER_TIMEOUT};
-constexpr SocketOption kReuseAddress{SOL_SOCKET, SO_REUSEADDR};
-constexpr SocketOption kLinger{SOL_SOCKET, SO_LINGER};
-constexpr SocketOption kReadTimeout{SOL_SOCKET, SO_RCVTIMEO};
-constexpr SocketOption kWriteTimeout{SOL_SOCKET, SO_SNDTIMEO};
-
-// Returns the options that can be set, with their defaults.  Only the options that have a
-// constant above have an effect.
-std::map<SocketOption, std::string> default_options() {
-  const std::string off = bytes_of(0);
-  return {{kKeepalive, off},
-          {kKeepIdle, bytes_of(7200)},
-          {kLinger, bytes_of(linger{})},
-          {kReadTimeout, bytes_of(timeval{})},
-          {kWriteTimeout, bytes_of(timeval{})},
-          {{SOL_SOCKET, SO_TYPE}, bytes_of(SOCK_STREAM)},
-          {kUserTimeout, off},
-          {kReuseAddress, off},
-          {{SOL_SOCKET, SO_DOMAIN}, bytes_of(AF_INET)},
-          {{SOL_SOCKET, SO_PROTOCOL}, bytes_of(int{IPPROTO_TCP})},
-          {{SOL_SOCKET, SO_BROADCAST}, off},
-          {{SOL_SOCKET, SO_OOBINLINE}, off},
-          {{SOL_SOCKET, SO_PRIORITY}, off},
-          {{IPPROTO_TCP, TCP_DEFER_ACCEPT}, off},
-          {{IPPROTO_TCP, TCP_NOTSENT_LOWAT}, off},
-          {{IPPROTO_TCP, TCP_MAXSEG}, bytes_of(536)},
-          {{IPPROTO_TCP, TCP_SYNCNT}, bytes_of(6)},
-          {{IPPROTO_IP, IP_TTL}, bytes_of(64)},
-          {{IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT}, off},
-          {{SOL_SOCKET, SO_REUSEPORT}, off},
-          {{SOL_SOCKET, SO_SNDBUF}, bytes_of(4096)},
-          {{SOL_SOCKET, SO_RCVBUF}, bytes_of(4096)},
-          {{IPPROTO_TCP, TCP_NODELAY}, off},
-          {{IPPROTO_TCP, TCP_CORK}, off},
-          {{IPPROTO_TCP, TCP_QUICKACK}, off},
-          {{IPPROTO_TCP, TCP_KEEPINTVL}, bytes_of(75)},
-          {{IPPROTO_TCP, TCP_KEEPCNT}, bytes_of(9)},
-          {{IPPROTO_IP, IP_TOS}, off}};
-}
 
 sockaddr_in address_of(Endpoint endpoint) {
   return {AF_INET, htons(static_cast<std::uint16_t>(endpoint.port)), {htonl(endpoint.address)}};
@@ -63,13 +18,6 @@ sockaddr_in address_of(Endpoint endpoint) {
 
 Endpoint endpoint_of(const sockaddr_in& address) {
   return {ntohl(address.sin_addr.s_addr), ntohs(address.sin_port)};
-}
-
-long copy_out(const std::string& bytes, void* to, socklen_t* size) {
-  if (to == nullptr) return 0;
-  bytes.copy(static_cast<char*>(to), *size);
-  *size = static_cast<socklen_t>(bytes.size());
-  return 0;
 }
 
 }  // namespace
@@ -80,7 +28,7 @@ struct SocketCalls::Socket final : Description, std::enable_shared_from_this<Soc
   ~Socket() override {
     if (listener != nullptr) tcp.stop_listening(name);
     if (!connection) return;
-    const auto how = from_bytes<linger>(options[kLinger]);
+    const auto how = options.value_of<linger>(SocketOptions::kLinger);
     how.l_onoff != 0 && how.l_linger == 0 ? tcp.reset(*connection, 0) : tcp.close(*connection);
   }
 
@@ -144,7 +92,7 @@ struct SocketCalls::Socket final : Description, std::enable_shared_from_this<Soc
 
   std::size_t unsent() const override { return connection ? connection->outgoing.size() : 0; }
 
-  bool has(SocketOption option) const { return from_bytes<int>(options.at(option)) != 0; }
+  bool shares_port() const { return options.has(SocketOptions::kReuseAddress); }
 
   int take_error() const {
     const int error = connection ? std::exchange(connection->error, 0) : 0;
@@ -173,39 +121,39 @@ struct SocketCalls::Socket final : Description, std::enable_shared_from_this<Soc
     return 0;
   }
 
-  long set_option(int level, int option, const char* value, socklen_t size) {
-    const auto found = options.find({level, option});
-    if (found == options.end()) return kNotModelled;
-    if (size < found->second.size()) return -EINVAL;
-    found->second.assign(value, found->second.size());
-    apply_options();
-    return 0;
+  long answer_about_options(const SystemCall& call) {
+    if (call.number == SYS_setsockopt) {
+      const long result = options.set(call);
+      if (result == 0) apply_options();
+      return result;
+    }
+    const auto [level, option] = option_of(call);
+    if (level == SOL_SOCKET && option == SO_ACCEPTCONN)
+      return store_option(call, bytes_of(listener != nullptr ? 1 : 0));
+    if (level == SOL_SOCKET && option == SO_ERROR)
+      return store_option(call, bytes_of(take_error()));
+    if (level == IPPROTO_TCP && option == TCP_INFO)
+      return store_option(call, bytes_of(tcp_info{state()}));
+    return options.get(call);
   }
 
-  long get_option(int level, int option, void* value, socklen_t* size) const {
-    if (level == SOL_SOCKET && option == SO_ACCEPTCONN)
-      return copy_out(bytes_of(listener != nullptr ? 1 : 0), value, size);
-    if (level == SOL_SOCKET && option == SO_ERROR)
-      return copy_out(bytes_of(take_error()), value, size);
-    const auto found = options.find({level, option});
-    return found == options.end() ? kNotModelled : copy_out(found->second, value, size);
+  std::uint8_t state() const {
+    if (listener != nullptr) return TCP_LISTEN;
+    if (!connection || connection->is_broken) return TCP_CLOSE;
+    if (!connection->is_established()) return TCP_SYN_SENT;
+    if (connection->is_shut_down) return connection->has_peer_ended ? TCP_CLOSE : TCP_FIN_WAIT2;
+    return connection->has_peer_ended ? TCP_CLOSE_WAIT : TCP_ESTABLISHED;
   }
 
   void apply_options() {
-    const auto timeout_of = [this](SocketOption option) {
-      const auto time = from_bytes<timeval>(options[option]);
-      return duration_of(&time) == Duration() ? Duration::max() : duration_of(&time);
-    };
-    read_timeout = timeout_of(kReadTimeout);
-    write_timeout = timeout_of(kWriteTimeout);
+    options.apply_timeouts(*this);
     if (!connection) return;
     const Duration idle =
-        Duration::seconds(std::clamp(from_bytes<int>(options[kKeepIdle]), 1, 32767));
-    connection->keepalive = has(kKeepalive) ? idle : Duration::max();
-    connection->patience = has(kUserTimeout)
-                               ? Duration::milliseconds(from_bytes<unsigned>(options[kUserTimeout]))
-                               : Duration::max();
-    connection->shares_port = has(kReuseAddress);
+        Duration::seconds(std::clamp(options.value_of(SocketOptions::kKeepIdle), 1, 32767));
+    const auto patience = options.value_of<unsigned>(SocketOptions::kUserTimeout);
+    connection->keepalive = options.has(SocketOptions::kKeepalive) ? idle : Duration::max();
+    connection->patience = patience != 0 ? Duration::milliseconds(patience) : Duration::max();
+    connection->shares_port = shares_port();
     tcp.update(*connection);
   }
 
@@ -214,7 +162,7 @@ struct SocketCalls::Socket final : Description, std::enable_shared_from_this<Soc
   Endpoint name;
   // The address before connect(), which the socket gets back if that call fails.
   std::uint32_t chosen_address = 0;
-  std::map<SocketOption, std::string> options = default_options();
+  SocketOptions options{AF_INET, SOCK_STREAM};
   TcpListener* listener = nullptr;
   std::shared_ptr<TcpConnection> connection;
   // This is true once connect() or accept() has told the program that the socket is connected.
@@ -225,10 +173,7 @@ struct SocketCalls::Socket final : Description, std::enable_shared_from_this<Soc
 long SocketCalls::answer(const SystemCall& call) {
   const auto& a = call.arguments;
   const auto socket = descriptors_.find<Socket>(a[0]);
-  const std::shared_ptr<Description> any = descriptors_.find(a[0]);
-  // `invalid` is the result if the descriptor is not a TCP socket.  Any other socket comes from
-  // socketpair(), for which only reading and writing are modelled.
-  const long invalid = !any ? -EBADF : any->type() == S_IFSOCK ? kNotModelled : -ENOTSOCK;
+  const long invalid = descriptors_.find(a[0]) ? -ENOTSOCK : -EBADF;
   switch (call.number) {
     case SYS_socket:
       return create(call);
@@ -246,20 +191,17 @@ long SocketCalls::answer(const SystemCall& call) {
       return socket ? socket->shut_down(a[1]) : invalid;
     case SYS_setsockopt:
     case SYS_getsockopt: {
-      const long result = !socket ? invalid
-                          : call.number == SYS_setsockopt
-                              ? socket->set_option(a[1], a[2], a[3], a[4])
-                              : socket->get_option(a[1], a[2], a[3], a[4]);
+      const long result = socket ? socket->answer_about_options(call) : invalid;
       // An option that is not modelled is refused, as an older Linux would refuse an unknown one.
       return result == kNotModelled ? threads_.decline(call, ENOPROTOOPT) : result;
     }
     case SYS_getsockname:
-      return socket ? copy_out(bytes_of(address_of(socket->name)), a[1], a[2]) : invalid;
+      return socket ? store_address(bytes_of(address_of(socket->name)), a[1], a[2]) : invalid;
     case SYS_getpeername: {
       if (!socket) return invalid;
       const TcpConnection* const c = socket->connection.get();
       if (c == nullptr || !c->is_established() || c->is_broken) return -ENOTCONN;
-      return copy_out(bytes_of(address_of(c->peer)), a[1], a[2]);
+      return store_address(bytes_of(address_of(c->peer)), a[1], a[2]);
     }
     default:
       return kNotModelled;
@@ -269,8 +211,8 @@ long SocketCalls::answer(const SystemCall& call) {
 long SocketCalls::create(const SystemCall& call) {
   const int family = call.arguments[0];
   const int type = call.arguments[1];
-  // Only IPv4 is modelled.  Other families are refused, as on a Linux that was built without them,
-  // or in a sandbox that forbids them.
+  // Besides Unix sockets, only IPv4 is modelled.  Other families are refused, as on a Linux that
+  // was built without them, or in a sandbox that forbids them.
   if (family != AF_INET) return threads_.decline(call, EAFNOSUPPORT);
   // Only TCP is modelled.  UDP gets an error instead of failing the run, because libraries try it
   // when they sort addresses, and can do without it.
@@ -288,14 +230,13 @@ long SocketCalls::bind(Socket& socket, const sockaddr_in* address) {
   if (socket.name.port != 0) return -EINVAL;
   const Endpoint own = endpoint_of(*address);
   if (own.address != 0 && !own.is_loopback() && own.machine() != self_.value) return -EADDRNOTAVAIL;
-  const bool shares_listener = socket.has({SOL_SOCKET, SO_REUSEPORT});
+  const bool shares_listener = socket.options.has({SOL_SOCKET, SO_REUSEPORT});
   if (tcp_.listener_for(own) != nullptr) return shares_listener ? kNotModelled : -EADDRINUSE;
-  const bool shares_port = socket.has(kReuseAddress) || shares_listener;
+  const bool shares_port = socket.shares_port() || shares_listener;
   std::erase_if(bound_, [](const auto& each) { return each.expired(); });
   const auto is_in_the_way = [&](const std::weak_ptr<Socket>& each) {
     const std::shared_ptr<Socket> other = each.lock();
-    return other->name.overlaps(own) &&
-           !(shares_port && (other->has(kReuseAddress) || shares_listener));
+    return other->name.overlaps(own) && !(shares_port && (other->shares_port() || shares_listener));
   };
   if (own.port != 0 &&
       (std::ranges::any_of(bound_, is_in_the_way) || tcp_.is_in_use(own, shares_port)))
@@ -312,7 +253,7 @@ long SocketCalls::listen(Socket& socket, unsigned backlog) {
   if (socket.listener == nullptr) socket.listener = tcp_.listen(socket.name);
   if (socket.listener == nullptr) return -EADDRINUSE;
   socket.listener->backlog = backlog;
-  socket.listener->shares_port = socket.has(kReuseAddress);
+  socket.listener->shares_port = socket.shares_port();
   return 0;
 }
 
@@ -331,7 +272,7 @@ long SocketCalls::accept(Socket& socket, sockaddr* address, socklen_t* size, int
   accepted->attach(socket.listener->queue.front());
   socket.listener->queue.pop_front();
   threads_.rekey(accepted->connection->key);
-  copy_out(bytes_of(address_of(accepted->connection->peer)), address, size);
+  store_address(bytes_of(address_of(accepted->connection->peer)), address, size);
   return descriptor;
 }
 

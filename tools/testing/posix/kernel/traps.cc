@@ -86,12 +86,17 @@ __attribute__((no_stack_protector)) void trap_fault(int signal, siginfo_t* info,
     return mode.has_left_user_code() ? trap_handler->on_instruction(all) : SpinWatch::end(all);
   greg_t* const registers = all.gregs;
   if (signal == SIGSEGV && info->si_code == SI_KERNEL && emulate_rdtsc(registers)) return;
-  trap_handler->on_fault(real::is_stack_overflow(*info, context)
-                             ? "Stack overflow.  End the recursion, or raise Program::stack_bytes."
-                         : signal == SIGFPE ? "The code under test has divided by zero."
-                         : signal == SIGSEGV || signal == SIGBUS
-                             ? "The code under test has used a bad address."
-                             : "The code under test has executed an illegal instruction.");
+  const char* const text =
+      real::is_stack_overflow(*info, context)
+          ? "Stack overflow.  End the recursion, or raise Program::stack_bytes."
+      : signal == SIGFPE ? "The code under test has divided by zero."
+      : signal == SIGSEGV || signal == SIGBUS
+          ? "The code under test has used a bad address."
+          : "The code under test has executed an illegal instruction.";
+  // A code that is not positive means that some real process has sent the signal.
+  if (!mode.has_left_user_code() || info->si_code <= 0 ||
+      !trap_handler->offer_fault(*info, *static_cast<ucontext_t*>(context), text))
+    trap_handler->on_fault(text);
 }
 
 // The C library reads clocks through the vDSO, code that Linux maps into each process.  Returns an

@@ -30,6 +30,10 @@ class TrapHandler {
   // Returns the result of the instruction rdtsc.
   virtual std::uint64_t ticks() = 0;
 
+  // An instruction of the user's code has faulted, as `text` says.  Returns true if `context` now
+  // enters the user's handler of the signal.
+  virtual bool offer_fault(const siginfo_t& info, ucontext_t& context, const char* text) = 0;
+
   // Does not return.
   virtual void on_fault(std::string_view text) = 0;
 

@@ -36,6 +36,8 @@ long AttributeCalls::answer(const SystemCall& call) {
       return status(by_descriptor(a[0]), a[1]);
     case SYS_newfstatat:
       return status({a[1].value == 0 ? "" : static_cast<const char*>(a[1]), a[0], a[3]}, a[2]);
+    case SYS_statx:
+      return extended_status({a[1], a[0], a[2]}, a[4]);
     case SYS_access:
       return access({a[0]}, a[1]);
     case SYS_faccessat:
@@ -130,6 +132,28 @@ long AttributeCalls::status(const Name& name, struct stat* result) {
   return 0;
 }
 
+long AttributeCalls::extended_status(const Name& name, struct statx* result) {
+  // Rust finds out whether Linux has this call by passing null.
+  if (name.text == nullptr || result == nullptr) return -EFAULT;
+  struct stat plain = {};
+  if (const long error = status(name, &plain)) return error;
+  const statx_timestamp time{plain.st_mtim.tv_sec, static_cast<unsigned>(plain.st_mtim.tv_nsec)};
+  *result = {.stx_mask = STATX_BASIC_STATS,
+             .stx_blksize = static_cast<unsigned>(plain.st_blksize),
+             .stx_nlink = static_cast<unsigned>(plain.st_nlink),
+             .stx_uid = plain.st_uid,
+             .stx_gid = plain.st_gid,
+             .stx_mode = static_cast<std::uint16_t>(plain.st_mode),
+             .stx_ino = plain.st_ino,
+             .stx_size = static_cast<std::uint64_t>(plain.st_size),
+             .stx_blocks = static_cast<std::uint64_t>(plain.st_blocks),
+             .stx_atime = time,
+             .stx_ctime = time,
+             .stx_mtime = time,
+             .stx_dev_minor = static_cast<unsigned>(plain.st_dev)};
+  return 0;
+}
+
 long AttributeCalls::access(const Name& name, int wanted) {
   if (descriptors_.device(name.text)) return 0;
   const Paths::Found found = paths_.find(name);
@@ -139,8 +163,8 @@ long AttributeCalls::access(const Name& name, int wanted) {
 }
 
 long AttributeCalls::read_link(const Name& name, std::span<char> to) {
-  if (descriptors_.device(name.text)) return -EINVAL;
   const Paths::Found found = paths_.find(name);
+  if (!found && descriptors_.device(name.text)) return -EINVAL;
   if (!found || !(*found)->is_link()) return found ? -EINVAL : found.error();
   return static_cast<long>((*found)->link_target.copy(to.data(), to.size()));
 }

@@ -22,6 +22,7 @@ class AttributeCalls {
  private:
   long answer_about_changes(const SystemCall& call);
   long status(const Name& name, struct stat* result);
+  long extended_status(const Name& name, struct statx* result);
   long access(const Name& name, int wanted);
   long read_link(const Name& name, std::span<char> to);
   long describe_disk(const Name& name, struct statfs* result);

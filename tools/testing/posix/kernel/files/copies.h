@@ -1,12 +1,13 @@
 #pragma once
 
-// The calls that copy from a file without a buffer of the caller.
+// The calls that copy between descriptors without a buffer of the caller.
 
 #include "tools/testing/posix/kernel/descriptors.h"
 
 namespace holdfast::posix {
 
-// Answers sendfile() and copy_file_range().  As on Linux, they may copy less than was asked for.
+// Answers sendfile(), copy_file_range(), splice(), tee() and vmsplice().  As on Linux, they may
+// copy less than was asked for.
 long answer_about_copies(const SystemCall& call, Descriptors& descriptors);
 
 }  // namespace holdfast::posix

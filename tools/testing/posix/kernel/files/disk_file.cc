@@ -11,7 +11,7 @@ DiskFile::DiskFile(RemoteDisk& disk, Threads& threads, std::shared_ptr<Inode> in
     : disk_(disk),
       threads_(threads),
       inode_(std::move(inode)),
-      real_descriptor_(inode_->is_real() && !inode_->is_directory()
+      real_descriptor_(!inode_->real_path.empty() && !inode_->is_directory()
                            ? ::open(inode_->real_path.c_str(), O_RDONLY | O_CLOEXEC)
                            : -1) {}
 
@@ -42,6 +42,10 @@ long DiskFile::read(std::span<char> to) {
 long DiskFile::read_some(off_t at, std::span<char> to) {
   if (inode_->is_directory()) return -EISDIR;
   if (!inode_->is_real()) return inode_->read(at, to);
+  if (const std::optional<std::string>& text = inode_->text)
+    return at < std::ssize(*text)
+               ? static_cast<long>(text->copy(to.data(), to.size(), static_cast<std::size_t>(at)))
+               : 0;
   return result_of(::pread(real_descriptor_, to.data(), to.size(), at));
 }
 
@@ -187,6 +191,8 @@ long DiskFile::list(std::span<char> to, const RealFiles& real_files, const Attri
     add_entry(request.data, ".", inode_->attributes);
     add_entry(request.data, "..", parent);
     Message result;
+    for (const std::string& name : inode_->names)
+      add_entry(request.data, name, {.number = 1});
     if (inode_->is_real()) {
       result.text = real_files.list(inode_->path, request.data);
     } else if (const long error = disk_.ask(request, &result)) {

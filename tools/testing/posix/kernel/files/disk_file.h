@@ -21,6 +21,10 @@ class DiskFile final : public Description {
 
   bool accepts(std::span<const iovec> parts) const override { return accepts(parts, offset_); }
 
+  std::size_t unread_bytes() const override {
+    return static_cast<std::size_t>(std::max<off_t>(inode_->size - offset_, 0));
+  }
+
   void on_close() override;
 
   mode_t type() const override { return inode_->attributes.mode & S_IFMT; }

@@ -85,7 +85,8 @@ class Inode {
     off_t to = INT64_MAX;
   };
 
-  // `disk` is null for a real file, and for a folder that only leads to real files.
+  // `disk` is null for a real file, for a folder that only leads to real files, and in /proc and
+  // /sys.
   Inode(RemoteDisk* disk, std::string its_path) : path(std::move(its_path)), disk_(disk) {}
 
   ~Inode();
@@ -133,6 +134,9 @@ class Inode {
   Attributes attributes;
   std::string link_target;
   std::string real_path;
+  // Only files in /proc and /sys have a text, and only directories there have names.
+  std::optional<std::string> text;
+  std::vector<std::string> names;
   off_t size = 0;
   nlink_t links = 1;
   std::vector<Lock> locks;

@@ -62,7 +62,7 @@ long NameCalls::answer(const SystemCall& call) {
       return rename(entry_of(a[1], a[0]), entry_of(a[3], a[2]), a[4]);
     case SYS_truncate: {
       const auto file = open_file({a[0]}, O_WRONLY, 0);
-      return file ? (*file)->truncate(a[1]) : file.error();
+      return !file ? file.error() : (*file)->type() == S_IFREG ? (*file)->truncate(a[1]) : -EINVAL;
     }
     case SYS_chdir:
       return change_directory({a[0]});
@@ -75,8 +75,19 @@ long NameCalls::answer(const SystemCall& call) {
       return std::ssize(path) + 1;
     }
     default:
-      return kNotModelled;
+      return answer_about_nodes(call);
   }
+}
+
+long NameCalls::answer_about_nodes(const SystemCall& call) {
+  if (call.number != SYS_mknod && call.number != SYS_mknodat) return kNotModelled;
+  const auto& a = call.arguments;
+  const bool has_directory = call.number == SYS_mknodat;
+  mode_t mode = has_directory ? a[2] : a[1];
+  if ((mode & S_IFMT) == 0) mode |= S_IFREG;
+  if (!S_ISREG(mode) && !S_ISFIFO(mode) && !S_ISSOCK(mode)) return threads_.decline(call, EPERM);
+  const Paths::Found made = make_node(has_directory ? Name{a[1], a[0]} : Name{a[0]}, mode);
+  return made ? 0 : made.error();
 }
 
 NameCalls::Place NameCalls::entry_of(const char* name, int directory) {
@@ -126,6 +137,8 @@ tl::expected<std::shared_ptr<DiskFile>, long> NameCalls::open_file(Name name,
   const auto file = std::make_shared<DiskFile>(disk_, threads_, *found);
   file->flags = flags & (O_ACCMODE | O_APPEND | O_SYNC | O_DIRECT | O_PATH);
   if (!exists || inode.is_directory() || (flags & O_PATH) != 0) return file;
+  if (file->type() == S_IFSOCK) return tl::unexpected(-ENXIO);
+  if (file->type() == S_IFIFO || inode.text) return file;
   if (inode.is_real()) {
     if (file->real_descriptor() < 0) return tl::unexpected(-EACCES);
     real_files_.note_use(inode.real_path);
@@ -147,7 +160,12 @@ long NameCalls::open(const Name& name, int flags, mode_t mode) {
   // created or truncated.
   if (descriptors_.lowest_free() < 0) return -EMFILE;
   const auto file = open_file(name, flags, mode);
-  return file ? descriptors_.add(*file, flags) : file.error();
+  if (!file) return file.error();
+  if ((*file)->type() != S_IFIFO || (flags & O_PATH) != 0) return descriptors_.add(*file, flags);
+  std::weak_ptr<Pipe>& known = pipes_[(*file)->inode()->number()];
+  const std::shared_ptr<Pipe> pipe = known.expired() ? std::make_shared<Pipe>() : known.lock();
+  known = pipe;
+  return open_pipe(pipe, flags, threads_, descriptors_);
 }
 
 long NameCalls::make_directory(const Place& place, mode_t mode) {

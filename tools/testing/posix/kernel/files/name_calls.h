@@ -3,6 +3,7 @@
 // The calls that open files, and those that make, change or remove names.
 
 #include "tools/testing/posix/kernel/files/paths.h"
+#include "tools/testing/posix/kernel/pipes.h"
 
 namespace holdfast::posix {
 
@@ -21,6 +22,11 @@ class NameCalls {
 
   long answer(const SystemCall& call);
 
+  // Makes a plain file, a named pipe or the file of a socket, as `mode` says.
+  Paths::Found make_node(const Name& name, mode_t mode) {
+    return create(entry_of(name.text, name.directory), mode);
+  }
+
  private:
   using Place = tl::expected<Paths::Place, long>;
 
@@ -29,8 +35,9 @@ class NameCalls {
 
   tl::expected<std::shared_ptr<DiskFile>, long> open_file(Name name, int flags, mode_t mode);
   long open(const Name& name, int flags, mode_t mode);
-  // Makes a file, a directory or a symbolic link to `target`, as `mode` says.
+  // Makes a file of the kind that `mode` says.  `target` is for a symbolic link.
   Paths::Found create(const Place& place, mode_t mode, const std::string& target = "");
+  long answer_about_nodes(const SystemCall& call);
   long make_directory(const Place& place, mode_t mode);
   long make_symbolic_link(const char* target, const Place& place);
   long link(const Name& from, const Place& to);
@@ -43,6 +50,8 @@ class NameCalls {
   RemoteDisk& disk_;
   Paths& paths_;
   RealFiles& real_files_;
+  // The named pipes that are open, by the numbers of their files.
+  std::map<std::int64_t, std::weak_ptr<Pipe>> pipes_;
 };
 
 }  // namespace holdfast::posix

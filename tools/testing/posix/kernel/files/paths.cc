@@ -5,18 +5,17 @@
 #include "protocol/env/hash.h"
 
 namespace holdfast::posix {
-namespace {
 
-// This is the only file in /proc that is modelled.
-constexpr std::string_view kOwnExecutable = "/proc/self/exe";
-
-}  // namespace
-
-Paths::Paths(Threads& threads, Descriptors& descriptors, RemoteDisk& disk, RealFiles& real_files)
+Paths::Paths(Threads& threads,
+             Descriptors& descriptors,
+             RemoteDisk& disk,
+             RealFiles& real_files,
+             Simulator& simulator)
     : threads_(threads),
       descriptors_(descriptors),
       disk_(disk),
-      real_files_(real_files) {}
+      real_files_(real_files),
+      system_files_(simulator, threads, real_files) {}
 
 std::string Paths::parent_of(const std::string& path) {
   return path.substr(0, std::max<std::size_t>(path.rfind('/'), 1));
@@ -34,8 +33,6 @@ tl::expected<Paths::Place, long> Paths::resolve(const Name& name) {
   if (name.text == nullptr) return tl::unexpected(-EFAULT);
   if (*name.text == '\0' && (name.flags & AT_EMPTY_PATH) == 0) return tl::unexpected(-ENOENT);
   if (std::strlen(name.text) >= PATH_MAX) return tl::unexpected(-ENAMETOOLONG);
-  if (!threads_.process().is_first() && name.text == kOwnExecutable)
-    return own_executable(name.flags);
   Found at = start_of(name);
   std::string rest = name.text;
   for (int links = 0; at && *at;) {
@@ -65,15 +62,6 @@ tl::expected<Paths::Place, long> Paths::resolve(const Name& name) {
     }
   }
   return tl::unexpected(at ? -ENOENT : at.error());
-}
-
-tl::expected<Paths::Place, long> Paths::own_executable(int flags) {
-  const std::string& target = threads_.process().executable;
-  if ((flags & AT_SYMLINK_NOFOLLOW) == 0) return resolve({target.c_str()});
-  const auto link = std::make_shared<Inode>(nullptr, std::string(kOwnExecutable));
-  link->attributes.mode = S_IFLNK | 0777;
-  link->link_target = target;
-  return Place{link->path, link};
 }
 
 Paths::Found Paths::find(const Name& name) {
@@ -109,7 +97,9 @@ Paths::Found Paths::look_up(const std::string& path) {
       return tl::unexpected(disk_.noted(error, "look_up", path));
   }
   const std::shared_ptr<Inode>& inode = inodes_[path];
-  return inode || !sees_real ? inode : look_up_real(path);
+  if (inode || !sees_real) return inode;
+  const std::shared_ptr<Inode> system = system_files_.look_up(path);
+  return system ? system : look_up_real(path);
 }
 
 std::shared_ptr<Inode> Paths::remember(const std::string& path, const Message& description) {

@@ -9,6 +9,7 @@
 #include <tl/expected.hpp>
 
 #include "tools/testing/posix/kernel/files/disk_file.h"
+#include "tools/testing/posix/kernel/files/system_files.h"
 
 namespace holdfast::posix {
 
@@ -35,7 +36,11 @@ class Paths {
   // The errors are negated errnos.
   using Found = tl::expected<std::shared_ptr<Inode>, long>;
 
-  Paths(Threads& threads, Descriptors& descriptors, RemoteDisk& disk, RealFiles& real_files);
+  Paths(Threads& threads,
+        Descriptors& descriptors,
+        RemoteDisk& disk,
+        RealFiles& real_files,
+        Simulator& simulator);
 
   tl::expected<Place, long> resolve(const Name& name);
 
@@ -57,13 +62,13 @@ class Paths {
 
  private:
   Found start_of(const Name& name);
-  tl::expected<Place, long> own_executable(int flags);
   std::shared_ptr<Inode> look_up_real(const std::string& path);
 
   Threads& threads_;
   Descriptors& descriptors_;
   RemoteDisk& disk_;
   RealFiles& real_files_;
+  const SystemFiles system_files_;
   // The paths that were looked up, with null for those that do not exist.
   std::map<std::string, std::shared_ptr<Inode>> inodes_;
   std::map<std::string, std::shared_ptr<Inode>> real_inodes_;

@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 
 #include "protocol/env/hash.h"
+#include "protocol/env/time.h"
 
 #include "tools/testing/posix/kernel/elf_file.h"
 #include "tools/testing/runner/stack.h"
@@ -71,9 +72,21 @@ std::optional<RealFiles::Found> RealFiles::find(const std::string& path) const {
   struct stat status = {};
   if (!real_path || ::stat(real_path->c_str(), &status) != 0) return std::nullopt;
   if (!S_ISREG(status.st_mode) && !S_ISDIR(status.st_mode)) return std::nullopt;
-  return Found{{.number = hash_bytes(path) >> 1, .mode = status.st_mode & (S_IFMT | 0777)},
+  // Real files have the time 0, so that a run is the same in every copy of them.  But Python uses
+  // its compiled modules only if their sources have the right time.  A compiled module contains
+  // that time, and so its hash covers it.
+  const std::int64_t seconds = path.ends_with(".py") ? status.st_mtim.tv_sec : 0;
+  return Found{{.number = hash_bytes(path) >> 1,
+                .mode = status.st_mode & (S_IFMT | 0777),
+                .modified_ns = Duration::seconds(seconds).ns()},
                S_ISREG(status.st_mode) ? status.st_size : 0,
                *real_path};
+}
+
+std::string RealFiles::without_links(const std::string& path) const {
+  std::error_code error;
+  const std::string target = std::filesystem::canonical(real_path_of(path).value_or(""), error);
+  return !error && real_path_of(target) == target ? target : path;
 }
 
 std::string RealFiles::list(const std::string& path, std::string entries) const {

@@ -33,6 +33,9 @@ class RealFiles {
   // Follows symbolic links.  Only regular files and directories are found.
   std::optional<Found> find(const std::string& path) const;
 
+  // Returns `path` with its symbolic links resolved, if executables can see the result.
+  std::string without_links(const std::string& path) const;
+
   // Returns the entries of a directory in the format of getdents64(), sorted by name.
   std::string list(const std::string& path, std::string entries) const;
 
