@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <bit>
 
+#include <linux/sched.h>
 #include <sys/syscall.h>
 
 #include "tools/testing/posix/kernel/call_names.h"
@@ -35,8 +36,8 @@ const char* advice_for(const SystemCall& call, const Process& process) {
 // them when a thread starts or ends, where further delays would add nothing, and in abort(), where
 // a delay could let a simulated crash of the machine hide the abort.
 bool is_never_delayed(long number) {
-  return number == SYS_rt_sigprocmask || number == SYS_rseq || number == SYS_clone3 ||
-         number == SYS_exit || number == SYS_gettid || number == SYS_getpid || number == SYS_tgkill;
+  return number == SYS_rt_sigprocmask || number == SYS_rseq || number == SYS_exit ||
+         number == SYS_gettid || number == SYS_getpid || number == SYS_tgkill;
 }
 
 // Returns true for the calls by which a process changes files, or speaks to others.
@@ -133,7 +134,28 @@ const testing::ProgramContext::Exit& Kernel::run(const testing::ProgramContext::
   return exit_;
 }
 
+// Answers clone3() as the clone() that does the same.
+long Kernel::answer_as_clone(const SystemCall& call) {
+  if (std::size_t{call.arguments[1]} < CLONE_ARGS_SIZE_VER0 ||
+      std::size_t{call.arguments[1]} > kPageBytes)
+    return -EINVAL;
+  const auto how = from_bytes<clone_args>(
+      {static_cast<char*>(call.arguments[0]), std::size_t{call.arguments[1]}});
+  if (how.flags > UINT32_MAX || (how.flags & CLONE_PIDFD) != 0 || how.set_tid_size != 0)
+    return threads_.decline(call, ENOSYS);
+  const auto word = [](std::uint64_t value) { return Argument{static_cast<long>(value)}; };
+  return answer({SYS_clone,
+                 {word(how.flags | how.exit_signal),
+                  word(how.stack + how.stack_size),
+                  word(how.parent_tid),
+                  word(how.child_tid),
+                  word(how.tls)},
+                 call.context,
+                 call.storage});
+}
+
 long Kernel::answer(const SystemCall& call) {
+  if (call.number == SYS_clone3) return answer_as_clone(call);
   long result = mappings_.answer(call);
   if (result != kNotModelled) return result;
   if (!is_never_delayed(call.number)) {

@@ -49,6 +49,7 @@ class Kernel final : public TrapHandler {
   void perform(const SystemCall& call);
   void let_others_run();
   long answer(const SystemCall& call);
+  long answer_as_clone(const SystemCall& call);
   long fail_or_refuse(const SystemCall& call);
   // Returns the time of the next alarm.
   Instant step(const Message& input);

@@ -142,6 +142,10 @@ tl::expected<Loader::Loaded, long> Loader::load(const std::string& path,
   const long bottom = memory_.map(loaded.memory.get(), 0, kStackBytes, PROT_READ | PROT_WRITE, 0);
   if (bottom < 0) return tl::unexpected(bottom);
 
+  loaded.memory->stack = {static_cast<char*>(Argument{bottom}), std::size_t{kStackBytes}};
+  for (const std::string& word : arguments)
+    loaded.memory->command_line += word + '\0';
+
   FirstStack stack(bottom + kStackBytes);
   std::string random(16, '\0');
   machine_.fill_randomly(random);

@@ -183,8 +183,10 @@ long ProcessCalls::execute(const char* name,
                            const char* const* arguments,
                            const char* const* environment) {
   const std::shared_ptr<Process> self = threads_.current().process;
-  auto loaded = parts_.loader.load(
-      normal_path(self->working_directory, name), words_of(arguments), words_of(environment));
+  const std::string path = normal_path(self->working_directory, name);
+  auto loaded = parts_.loader.load(path == "/proc/self/exe" ? self->executable : path,
+                                   words_of(arguments),
+                                   words_of(environment));
   if (!loaded) return loaded.error();
   threads_.note("runs {}", fmt::join(words_of(arguments), " "));
   threads_.end_other_threads();

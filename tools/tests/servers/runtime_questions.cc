@@ -7,6 +7,7 @@
 
 #include <fcntl.h>
 #include <linux/capability.h>
+#include <pthread.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
@@ -141,6 +142,11 @@ void ask_about_system_files() {
                                  "/proc/sys/vm/overcommit_memory",
                                  "/sys/devices/system/cpu/possible"})
     HOLDFAST_ASK(std::ifstream(path).get() > 0);
+  std::string command;
+  HOLDFAST_ASK(std::getline(std::ifstream("/proc/self/cmdline"), command, '\0') &&
+               command.ends_with("/linux_questions"));
+  pthread_attr_t thread;
+  HOLDFAST_ASK(::pthread_getattr_np(::pthread_self(), &thread));
   HOLDFAST_ASK(::open("/proc/self/missing", O_RDONLY));
 }
 

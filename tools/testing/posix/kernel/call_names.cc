@@ -68,7 +68,7 @@ std::string selector_of(const SystemCall& call) {
     case SYS_prctl:
       return name_in(a[0], {HOLDFAST_NAMED(PR_SET_THP_DISABLE), HOLDFAST_NAMED(PR_GET_THP_DISABLE),
           HOLDFAST_NAMED(PR_CAPBSET_READ), HOLDFAST_NAMED(PR_SET_SECCOMP),
-          HOLDFAST_NAMED(PR_SET_MM)});
+          HOLDFAST_NAMED(PR_SET_MM), HOLDFAST_NAMED(PR_SET_VMA)});
     case SYS_futex:
       return name_in(unsigned{a[1]} & 0x7f, {HOLDFAST_NAMED(FUTEX_LOCK_PI),
           HOLDFAST_NAMED(FUTEX_UNLOCK_PI), HOLDFAST_NAMED(FUTEX_WAKE_OP)});

@@ -85,9 +85,6 @@ long MachineCalls::answer(const SystemCall& call) {
       return set_limit(a[0], a[1], nullptr);
     case SYS_prlimit64:
       return set_limit(a[1], a[2], a[3]);
-    // This call needs no model, because after ENOSYS the C library falls back to an older one.
-    case SYS_clone3:
-      return -ENOSYS;
     default:
       return refuse_optional(call);
   }

@@ -39,6 +39,9 @@ class AddressSpace {
   // The range of brk(), and how much of it is in use.
   std::span<char> heap = {};
   std::size_t heap_bytes = 0;
+  // The first thread's stack, and the arguments of execve(), each with a zero byte after it.
+  std::span<char> stack = {};
+  std::string command_line = {};
 };
 
 // `owner` is null for the first process, whose memory lasts until the machine's end.  The caller

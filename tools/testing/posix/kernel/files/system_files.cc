@@ -46,6 +46,27 @@ std::string link_target_of(const std::shared_ptr<Description>& open) {
                                    : "/dev/null";
 }
 
+// Lists only code and the first stack.  The C library looks that stack up here.
+std::string maps_of(const AddressSpace& memory) {
+  std::map<const char*, std::string> lines;
+  const auto add = [&](std::span<char> range,
+                       const char* access,
+                       std::uint64_t offset,
+                       const std::string& name) {
+    const auto begin = reinterpret_cast<std::uintptr_t>(range.data());
+    const std::uintptr_t end = (begin + range.size() + kPageBytes - 1) / kPageBytes * kPageBytes;
+    lines[range.data()] =
+        fmt::format("{:x}-{:x} {} {:08x} 00:00 0 {}\n", begin, end, access, offset, name);
+  };
+  for (const AddressSpace::Code& code : memory.code)
+    add(code.bytes, "r-xp", code.offset, code.real_path.substr(code.real_path.rfind('/') + 1));
+  add(memory.stack, "rw-p", 0, "[stack]");
+  std::string text;
+  for (const auto& [begin, line] : lines)
+    text += line;
+  return text;
+}
+
 }  // namespace
 
 void SystemFiles::add_machine(Files& files) const {
@@ -77,6 +98,10 @@ void SystemFiles::add_process(Files& files, const Process& process) const {
   files[folder + "exe"] = {real_files_.without_links(process.executable), kLinkMode};
   files[folder + "cwd"] = {process.working_directory, kLinkMode};
   files[folder + "comm"] = {name + '\n'};
+  if (process.memory) {
+    files[folder + "cmdline"] = {process.memory->command_line};
+    files[folder + "maps"] = {maps_of(*process.memory)};
+  }
   files[folder + "cgroup"] = {"0::/\n"};
   files[folder + "mounts"] = {"/dev/sda / ext4 rw 0 0\n"};
   files[folder + "mountinfo"] = {"1 1 0:1 / / rw - ext4 /dev/sda rw\n"};
