@@ -102,7 +102,7 @@ Instant Kernel::step(const Message& input) {
     if (input.kind == Message::Kind::kSignal && process->takes_signals)
       signals_.send(*process,
                     signal_info(static_cast<int>(input.numbers[1]), SI_USER, Process::kFirstId));
-  if (input.kind == Message::Kind::kKillChild) processes_.kill_child();
+  if (input.kind == Message::Kind::kKillChild) processes_.kill_child(program_.timeout * 10);
   tcp_.on_time();
   signals_.on_time();
   // Some language runtimes sleep for microseconds, fifty times in a row.  A simulator step for each

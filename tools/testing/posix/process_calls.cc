@@ -229,6 +229,9 @@ long ProcessCalls::describe_child(int kind, int id, siginfo_t* info, int options
 
 void ProcessCalls::before_write() {
   Process& self = threads_.process();
+  if (threads_.now() < kills_writer_until_ && is_child_of_server(self) &&
+      sim::below(threads_.draw(), 3) == 0)
+    strike(self);
   for (const std::shared_ptr<Process>& leader : threads_.processes()) {
     if (leader->id != self.command || leader->killed_at_write == 0 ||
         --leader->killed_at_write != 0)
@@ -238,18 +241,25 @@ void ProcessCalls::before_write() {
   }
 }
 
-void ProcessCalls::kill_child() {
+bool ProcessCalls::is_child_of_server(const Process& process) const {
+  const Process* const leader = find(process.command);
+  return leader != nullptr && leader != &process && leader->takes_signals && !process.status;
+}
+
+void ProcessCalls::kill_child(Duration patience) {
   std::vector<Process*> children;
-  for (const std::shared_ptr<Process>& each : threads_.processes()) {
-    const Process* const leader = find(each->command);
-    if (leader != nullptr && leader != each.get() && leader->takes_signals && !each->status)
-      children.push_back(each.get());
-  }
-  if (children.empty()) return;
-  Process& victim = *children[sim::below(threads_.draw(), children.size())];
-  parts_.simulator.send({Message::Kind::kCounted, {}, "a child of a server is killed"});
-  threads_.note("kills process {}, a child that runs {}", victim.id, victim.executable);
-  threads_.end_process(victim, SIGKILL);
+  for (const std::shared_ptr<Process>& each : threads_.processes())
+    if (is_child_of_server(*each)) children.push_back(each.get());
+  if (!children.empty() && sim::below(threads_.draw(), 2) == 0)
+    return strike(*children[sim::below(threads_.draw(), children.size())]);
+  kills_writer_until_ = threads_.now() + patience;
+}
+
+void ProcessCalls::strike(Process& child) {
+  kills_writer_until_ = {};
+  parts_.simulator.send({Message::Kind::kCounted, {}, "a child is killed"});
+  threads_.note("kills process {}, a child that runs {}", child.id, child.executable);
+  threads_.end_process(child, SIGKILL);
 }
 
 void ProcessCalls::tell_relatives(Process& ended) {

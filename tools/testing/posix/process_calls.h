@@ -30,12 +30,13 @@ class ProcessCalls {
   // within a trap.
   testing::ProgramContext::Exit run(testing::ProgramContext::Command command);
 
-  // Sends SIGKILL to a random process that descends from a command with `takes_signals`, if there
-  // is one.
-  void kill_child();
+  // Kills one process that descends from a command with `takes_signals`.  It is either a random one
+  // at once, or one that is about to write within the time `patience`.  The second way also hits
+  // children that live only for a moment.
+  void kill_child(Duration patience);
 
   // Call this before each system call that writes.  It counts down Command::killed_at_write, and at
-  // 0 kills the running process and its command.
+  // 0 kills the running process and its command.  It may also complete a kill_child().
   void before_write();
 
   // Ends the running thread, and its process if no other thread is left.
@@ -50,6 +51,8 @@ class ProcessCalls {
   Process* find(int id) const;
   long set_group(int id, int group);
   long start_session();
+  bool is_child_of_server(const Process& process) const;
+  void strike(Process& child);
   void tell_relatives(Process& ended);
   // `how` has the arguments of clone().
   long start_child(const SystemCall& call, const std::array<Argument, 6>& how);
@@ -60,6 +63,8 @@ class ProcessCalls {
 
   const Parts parts_;
   Threads& threads_;
+  // Until this time, a child of a server may be killed before a write.
+  Instant kills_writer_until_;
 };
 
 }  // namespace holdfast::posix
