@@ -77,6 +77,9 @@ Kernel::Kernel(Simulator& simulator, const testing::Program& program)
     const AddressSpace* const memory = threads_.process().memory.get();
     return memory == nullptr ? std::nullopt : std::optional(stack_within(*memory));
   };
+  // To stop at once is the right answer to a failed sync, and servers such as PostgreSQL do it by
+  // abort().
+  signals_.may_abort = [this] { return !threads_.process().is_first() && disk_.has_failed(); };
   simulator.flush_output = [this] { descriptors_.flush_output(); };
 }
 

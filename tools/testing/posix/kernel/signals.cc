@@ -179,7 +179,10 @@ long Signals::kill(int id, int signal) {
 
 long Signals::kill_thread(int id, int signal) {
   if (signal < 0 || signal > Process::kSignalsMax) return -EINVAL;
-  if (signal == SIGABRT) simulator_.crash("The process has aborted.");
+  if (signal == SIGABRT) {
+    if (!may_abort()) simulator_.crash("The process has aborted.");
+    simulator_.send({Message::Kind::kCounted, {}, "an abort after a disk error"});
+  }
   const auto thread = std::ranges::find(threads_.all(), id, &Threads::Thread::id);
   if (thread == threads_.all().end() || thread->process.get() != &threads_.process()) return -ESRCH;
   if (signal == 0) return 0;

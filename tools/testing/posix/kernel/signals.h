@@ -15,6 +15,9 @@ class Signals {
 
   long answer(const SystemCall& call);
 
+  // An abort fails the run, unless this returns true.  SIGABRT is then a signal like any other.
+  std::function<bool()> may_abort;
+
   // Makes the running thread enter the handlers of its pending signals.  Requires: the registers
   // have the result of the call.  An interrupted call may be made again afterwards.
   void deliver(const SystemCall& call, std::optional<Threads::Interrupted> interruption);
