@@ -93,8 +93,25 @@ void print_failure(std::uint64_t seed, const std::vector<Step>& steps, const Dis
   }
 }
 
+// Shows what the manual says about zeros at a file's end (docs/internals/simulation.md).
+void print_lost_appends(Ext4Image& image) {
+  using enum Step::Kind;
+  for (const std::uint64_t synced : {std::uint64_t{100}, kPageBytes}) {
+    const DiskState real = image.crash_after(
+        {{.kind = kCreate, .path = "/log"},
+         {.kind = kWrite, .file = 0, .bytes = std::string(synced, 'a')},
+         {.kind = kFsync, .file = 0},
+         {.kind = kWrite, .file = 0, .at = synced, .bytes = std::string(100, 'b')},
+         {.kind = kCommit}});
+    fmt::print("after an unsynced append to {} bytes, ext4 has{}\n",
+               synced,
+               runs_in(real.contents.at(0)).substr(1));
+  }
+}
+
 int compare(const std::filesystem::path& folder, std::uint64_t first, std::uint64_t count) {
   Ext4Image image(folder);
+  print_lost_appends(image);
   std::uint64_t played = 0;
   std::uint64_t with_loss = 0;
   std::uint64_t failures = 0;
