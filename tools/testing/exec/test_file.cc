@@ -173,6 +173,7 @@ class TestReader final : public real::ConfigReader {
     if (std::string problem = problem_of_script(real_path); !problem.empty()) return problem;
     word = posix::normal_path("/", is_searched ? real_path : word);
     test_.program.shown[word] = real_path;
+    test_.program.shown.merge(posix::own_libraries_of(word, real_path));
     const std::string folder = fs::path(word).parent_path();
     if ((":" + test_.path + ":").find(":" + folder + ":") == std::string::npos)
       test_.path.insert(0, folder + ":");

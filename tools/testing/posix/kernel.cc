@@ -257,7 +257,7 @@ void Kernel::on_tick(mcontext_t* registers) {
   // Checking whether a busy thread is spinning is slow, so it is done only after 2, 4, 8, ...
   // ticks.
   if (registers != nullptr && busy_ticks_ > 1 && std::has_single_bit(busy_ticks_))
-    spin_watch_.begin(*registers);
+    spin_watch_.begin(*registers, busy_ticks_);
 }
 
 void Kernel::on_instruction(mcontext_t& registers) {

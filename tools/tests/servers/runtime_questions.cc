@@ -142,6 +142,10 @@ void ask_about_system_files() {
                                  "/proc/sys/vm/overcommit_memory",
                                  "/sys/devices/system/cpu/possible"})
     HOLDFAST_ASK(std::ifstream(path).get() > 0);
+  struct stat disk = {};
+  struct stat memory = {};
+  HOLDFAST_ASK(::stat("/etc", &disk) + ::stat("/dev/shm", &memory) == 0 &&
+               disk.st_dev != memory.st_dev);
   std::string command;
   HOLDFAST_ASK(std::getline(std::ifstream("/proc/self/cmdline"), command, '\0') &&
                command.ends_with("/linux_questions"));

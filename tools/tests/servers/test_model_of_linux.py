@@ -65,3 +65,48 @@ def test_both_kernels_give_the_same_answers(simulator, programs, tmp_path):
     (tmp_path / "answers").write_text(answers.replace("EEXIST", "EIO", 1))
     told = simulator("exec", "questions.toml", "replay", 1, exit_code=12).stdout
     assert "Linux says EIO, not EEXIST" in told
+
+
+def told_by(simulator, run, exit_code=0):
+    """Returns the trace of a short run, in which a client runs this command."""
+    (simulator.folder / "t.toml").write_text(
+        'check = "none"\ncalls_max = 10\n[nodes]\nrun = ["sleep", "infinity"]\n'
+        f"[calls.act]\nrun = {run}")
+    return simulator("exec", "t.toml", "replay", 1, "--sim-time", "1ms", "--trace",
+                     exit_code=exit_code).stdout
+
+
+def compile_c(folder, text, *arguments):
+    subprocess.run(["cc", "-x", "c", "-", *arguments], input=text, text=True, cwd=folder,
+                   check=True)
+
+
+@pytest.mark.parametrize("reaction, words", [
+    ("_exit(1)", "used a bad address.  It has then exited with the status 1"),
+    ("signal(SIGSEGV, SIG_DFL), raise(SIGSEGV)", "killed itself with SIGSEGV"),
+    ("signal(SIGSEGV, SIG_DFL)", "used a bad address"),
+], ids=["exits", "raises", "returns"])
+def test_a_handler_does_not_hide_a_crash(simulator, tmp_path, reaction, words):
+    compile_c(tmp_path, f"""#include <signal.h>
+        #include <unistd.h>
+        void report(int number) {{ write(2, "handled\\n", 8), {reaction}; }}
+        int main() {{ signal(SIGSEGV, report); return *(volatile int*)0; }}""", "-o", "crash")
+    told = told_by(simulator, '["./crash"]', exit_code=10)
+    assert re.search("prints +handled", told) and words in told
+
+
+def test_a_program_finds_the_libraries_next_to_it(simulator, tmp_path):
+    for folder in ("bin", "lib"):
+        (tmp_path / "app" / folder).mkdir(parents=True)
+    compile_c(tmp_path, 'const char* word() { return "found"; }', "-shared", "-fPIC",
+              "-o", "app/lib/libword.so")
+    compile_c(tmp_path, "#include <stdio.h>\nconst char* word(); int main() { puts(word()); }",
+              "-o", "app/bin/say", "-Lapp/lib", "-lword", "-Wl,-rpath,$ORIGIN/../lib")
+    assert re.search("prints +found", told_by(simulator, '["app/bin/say"]'))
+
+
+def test_python_uses_its_compiled_modules(simulator):
+    script = "import os; print('time', int(os.stat(os.__file__).st_mtime))"
+    real = subprocess.run(["/usr/bin/python3", "-c", script], check=True, text=True,
+                          capture_output=True).stdout.strip()
+    assert real in told_by(simulator, f'["/usr/bin/python3", "-S", "-c", "{script}"]')

@@ -46,6 +46,22 @@ std::uint64_t ElfFile::address_of(std::uint64_t offset) const {
   return offset;
 }
 
+std::string ElfFile::library_path() const {
+  if (head() == nullptr) return "";
+  const auto sections = items<Elf64_Shdr>(head()->e_shoff, head()->e_shnum);
+  for (const Elf64_Shdr& table : sections) {
+    if (table.sh_type != SHT_DYNAMIC || table.sh_link >= sections.size()) continue;
+    const auto names =
+        items<char>(sections[table.sh_link].sh_offset, sections[table.sh_link].sh_size);
+    if (names.empty() || names.back() != '\0') continue;
+    for (const Elf64_Dyn& entry :
+         items<Elf64_Dyn>(table.sh_offset, table.sh_size / sizeof(Elf64_Dyn)))
+      if ((entry.d_tag == DT_RUNPATH || entry.d_tag == DT_RPATH) && entry.d_un.d_val < names.size())
+        return &names[entry.d_un.d_val];
+  }
+  return "";
+}
+
 void ElfFile::for_each_function(
     const std::function<void(const char*, const Elf64_Sym&)>& visit) const {
   if (head() == nullptr) return;

@@ -33,6 +33,10 @@ class ElfFile {
   // Returns the address, relative to the loaded file, of the code at this offset in the file.
   std::uint64_t address_of(std::uint64_t offset) const;
 
+  // Returns the folders in which the file asks the dynamic loader to look for libraries, with
+  // colons between them.
+  std::string library_path() const;
+
   void for_each_function(
       const std::function<void(const char* name, const Elf64_Sym&)>& visit) const;
 

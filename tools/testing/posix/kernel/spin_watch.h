@@ -18,8 +18,9 @@ namespace holdfast::posix {
 
 class SpinWatch {
  public:
-  // Makes the thread trap after each instruction.
-  void begin(mcontext_t& registers);
+  // Makes the thread trap after each instruction.  That is slow, and most threads only compute.  So
+  // the watch is short at first, and grows with the `ticks` for which the thread has been busy.
+  void begin(mcontext_t& registers, unsigned ticks);
 
   // Call this at each such trap.  Returns true if the thread waits, and is to be stopped here.
   bool after_instruction(mcontext_t& registers);
@@ -30,6 +31,7 @@ class SpinWatch {
   // A hash of the registers after each instruction.
   std::vector<std::uint64_t> states_;
   std::optional<std::uint64_t> stop_;
+  std::size_t states_max_ = 0;
 };
 
 }  // namespace holdfast::posix

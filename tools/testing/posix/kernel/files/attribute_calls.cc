@@ -121,7 +121,8 @@ long AttributeCalls::status(const Name& name, struct stat* result) {
   const Paths::Found found = paths_.find(name);
   if (!found) return found.error();
   const Inode& inode = **found;
-  result->st_dev = inode.is_real() ? 2 : 1;
+  // MariaDB maps its log, and never syncs it, if that has the device of /dev/shm.
+  result->st_dev = inode.is_real() ? 2 : MemoryFolder::has_file(inode.number()) ? 3 : 1;
   result->st_ino = inode.attributes.number;
   result->st_nlink = inode.links;
   result->st_mode = static_cast<mode_t>(inode.attributes.mode);
@@ -171,11 +172,14 @@ long AttributeCalls::read_link(const Name& name, std::span<char> to) {
 
 long AttributeCalls::describe_disk(const Name& name, struct statfs* result) {
   constexpr fsblkcnt_t kBlocks = 1 << 24;
-  if (const Paths::Found found = paths_.find(name); !found) return found.error();
+  const Paths::Found found = paths_.find(name);
+  if (!found) return found.error();
   Message space{.numbers = {0, -1}};
   if (disk_.may_fail()) disk_.ask({Message::Kind::kSpace}, &space);
   const fsblkcnt_t free = std::min(static_cast<fsblkcnt_t>(space.numbers[1]) / kPageBytes, kBlocks);
-  *result = {.f_type = EXT4_SUPER_MAGIC,
+  *result = {.f_type = !(*found)->is_real() && MemoryFolder::has_file((*found)->number())
+                           ? TMPFS_MAGIC
+                           : EXT4_SUPER_MAGIC,
              .f_bsize = kPageBytes,
              .f_blocks = kBlocks,
              .f_bfree = free,

@@ -4,6 +4,7 @@
 #include <cstring>
 #include <filesystem>
 #include <set>
+#include <sstream>
 
 #include <fmt/format.h>
 #include <sys/mman.h>
@@ -109,6 +110,32 @@ std::string normal_path(const std::string& directory, std::string_view name) {
   std::string path = (std::filesystem::path(directory) / name).lexically_normal();
   if (path.size() > 1 && path.back() == '/') path.pop_back();
   return path;
+}
+
+std::map<std::string, std::string> own_libraries_of(const std::string& path,
+                                                    const std::string& real_path) {
+  namespace fs = std::filesystem;
+  std::map<std::string, std::string> libraries;
+  std::error_code error;
+  const fs::path real_origin = fs::canonical(real_path, error).parent_path();
+  std::istringstream folders(ElfFile(real_path).library_path());
+  for (std::string folder; std::getline(folders, folder, ':');) {
+    if (folder.starts_with("$ORIGIN") || folder.starts_with("${ORIGIN}")) {
+      folder.replace(0, folder.find('/'), ".");
+    } else if (!folder.starts_with('/')) {
+      continue;
+    }
+    const std::string seen_folder = normal_path(fs::path(path).parent_path(), folder);
+    const std::string real_folder = normal_path(real_origin, folder);
+    if (seen_folder == real_folder && seen_folder.starts_with("/usr/")) continue;
+    for (fs::directory_iterator each(real_folder, error), end; !error && each != end;
+         each.increment(error)) {
+      const std::string name = each->path().filename();
+      if (name.ends_with(".so") || name.find(".so.") != std::string::npos)
+        libraries[normal_path(seen_folder, name)] = each->path();
+    }
+  }
+  return libraries;
 }
 
 void add_code(AddressSpace& owner, AddressSpace::Code code) {

@@ -52,6 +52,11 @@ class RealFiles {
 // Returns the absolute path without "." and "..", as if there were no symbolic links.
 std::string normal_path(const std::string& directory, std::string_view name);
 
+// Returns the libraries in the folders that a program names itself (its RUNPATH), as entries for
+// Program::shown.  `path` is where executables see the program.
+std::map<std::string, std::string> own_libraries_of(const std::string& path,
+                                                    const std::string& real_path);
+
 // Adds code that has just been mapped to `owner`.  In the C++ library, std::random_device is
 // changed to ask the model, because the instructions that it would use cannot be caught.
 void add_code(AddressSpace& owner, AddressSpace::Code code);
