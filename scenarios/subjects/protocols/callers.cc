@@ -16,7 +16,7 @@ namespace holdfast::testing::user {
 namespace {
 
 // More calls at a time would make histories too hard to check.
-constexpr std::size_t kOpenCallsMax = 16;
+constexpr std::ptrdiff_t kOpenCallsMax = 16;
 constexpr std::int64_t kTimeoutsPerCall = 10;
 
 }  // namespace
@@ -35,7 +35,11 @@ bool Callers::schedule(const scenarios::Operation& operation) {
   if (kind == protocol_.calls.end()) return false;
   world_.at(Instant() + operation.at, [this, kind, operation] {
     const std::string& key = operation.key.empty() ? protocol_.keys.front() : operation.key;
-    if (open_.size() < kOpenCallsMax) begin(*kind, key, operation.arg, operation.node);
+    const auto rivals = std::ranges::count_if(open_, [&](const auto& each) {
+      const std::string& other = each.second.call.key;
+      return !servers_.limits_calls_by_key || other.empty() || other == key;
+    });
+    if (rivals < kOpenCallsMax) begin(*kind, key, operation.arg, operation.node);
   });
   return true;
 }
@@ -148,8 +152,8 @@ void Callers::end(OpenCall& open, Outcome outcome) {
   world_.at(world_.now() + timeout_of(protocol_) * failures, [this] { next_last_call(); });
 }
 
-void Callers::make_last_calls(const Servers* servers, std::function<void()> done) {
-  if (servers != nullptr) servers_ = *servers;
+void Callers::make_last_calls(std::function<void()> done) {
+  begun_during_faults_ = begun_;
   done_ = std::move(done);
   for (const ProtocolCall& kind : protocol_.calls)
     for (const std::string& key : protocol_.keys)
@@ -158,6 +162,9 @@ void Callers::make_last_calls(const Servers* servers, std::function<void()> done
     for (const ProtocolCall& kind : protocol_.calls)
       if ((kind.role == Role::kRead) == reads)
         last_calls_.push_back({&kind, protocol_.keys.front()});
+  std::erase_if(last_calls_, [this](const LastCall& each) {
+    return std::ranges::count(servers_.own_calls, each.kind->name) != 0;
+  });
   for (int id = 1; id <= servers_.count && !servers_.calls.empty(); ++id)
     last_calls_.push_back({.key = protocol_.keys.front(), .server = id});
   next_last_call();
@@ -197,6 +204,18 @@ std::string Callers::lack_of_servers() const {
   return "";
 }
 
+std::string Callers::lack_of_own_calls() const {
+  const History& history = recorder_.history();
+  const auto later = std::ranges::upper_bound(history, begun_during_faults_, {}, &Call::number);
+  for (const std::string& name : servers_.own_calls) {
+    const auto is_success = [&](const Call& call) {
+      return call.name == name && call.outcome == Outcome::kOk;
+    };
+    if (std::none_of(later, history.end(), is_success)) return name;
+  }
+  return "";
+}
+
 std::optional<Violation> Callers::unfinished() const {
   Violation violation{.judge = std::string(kCallsSucceed),
                       .text = fmt::format("all faults ended {} ago, but ",
@@ -208,6 +227,13 @@ std::optional<Violation> Callers::unfinished() const {
     violation.text += lack;
     if (!last_calls_.empty() && !last_calls_.front().tried.empty())
       violation.calls = {last_calls_.front().tried.front()};
+    return violation;
+  }
+  if (const std::string name = last_calls_.empty() ? lack_of_own_calls() : ""; !name.empty()) {
+    violation.text += fmt::format(
+        "the client has not reported a success of the call '{}' since.\nIt must keep making each "
+        "kind of call, and flush each line.",
+        name);
     return violation;
   }
   if (last_calls_.empty()) {

@@ -20,9 +20,18 @@ namespace holdfast::testing::user {
 
 inline constexpr std::string_view kNodesServe = "nodes_serve";
 
+class Callers;
+
 // The nodes that run a server.  Each server is checked separately after the faults have ended,
 // because a cluster that has lost one for good still answers its clients.
 struct Servers {
+  struct Stage {
+    sim::World& world;
+    Callers& callers;
+    // Schedules the plan's faults and operations, whose times count from this call.
+    std::function<void()> begin_plan;
+  };
+
   // Returns the node that one of the final calls (Callers::make_last_calls()) must ask, or 0 if the
   // call is free to ask any node.
   static int asked_by(const Call& call) { return static_cast<int>(call.seed >> 32); }
@@ -33,6 +42,13 @@ struct Servers {
   // succeed at each server.  If the list is empty, that is not checked.
   std::vector<std::string> calls = {};
   std::function<bool(NodeId, Instant now)> stays_up = {};
+  // The names of the calls that clients make by themselves.  After the faults, the run waits until
+  // each has succeeded.
+  std::vector<std::string> own_calls = {};
+  // If true, the limit on open calls holds for each key, and not for all keys together.
+  bool limits_calls_by_key = false;
+  // Boots the machines, and calls Stage::begin_plan once, now or later.
+  std::function<void(const Stage&)> start = {};
 };
 
 class Callers {
@@ -44,14 +60,19 @@ class Callers {
   // The constructor only stores its arguments.
   Callers(const Protocol& protocol, sim::World& world, RunRecorder& recorder, Deliver deliver);
 
+  // Call this before the run if it has servers.
+  void set_servers(const Servers& servers) { servers_ = servers; }
+
+  // Returns the number for a call that a client makes by itself.
+  std::uint64_t new_number() { return ++begun_; }
+
   // Schedules the operation if it is a call, and says whether it is.
   bool schedule(const scenarios::Operation& operation);
 
   // Makes the final calls, which check that the protocol works after the faults.  They read every
-  // key, make each other kind of call, and read again.  Then each of `servers` is asked, unless
-  // that is null.  Each call is repeated until it succeeds, and `done` is called after the last
-  // one.
-  void make_last_calls(const Servers* servers, std::function<void()> done);
+  // key, make each other kind of call, and read again.  Then each server is asked.  Each call is
+  // repeated until it succeeds, and `done` is called after the last one.
+  void make_last_calls(std::function<void()> done);
 
   // Returns a violation if one of the final calls has not succeeded yet, or a server does not stay
   // up.  It is also a violation if a call without a timeout (ProtocolCall::patience is 0) is still
@@ -102,6 +123,9 @@ class Callers {
   // Describes a server that has not answered its final call or does not stay up.  Returns an empty
   // string if there is none.
   std::string lack_of_servers() const;
+  // Returns the name of one of Servers::own_calls that has not succeeded since the faults ended, or
+  // an empty string.
+  std::string lack_of_own_calls() const;
   Duration latency(const OpenCall& open) const;
 
   const Protocol& protocol_;
@@ -109,6 +133,7 @@ class Callers {
   RunRecorder& recorder_;
   const Deliver deliver_;
   std::uint64_t begun_ = 0;
+  std::uint64_t begun_during_faults_ = 0;
   std::map<std::uint64_t, OpenCall> open_;
   std::deque<LastCall> last_calls_;
   Servers servers_;

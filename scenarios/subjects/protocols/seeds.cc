@@ -213,12 +213,13 @@ class Run final : private sim::NodeFactory {
 
   RunSummary play() {
     world_.set_event_sink(&run_recorder_);
-    world_.schedule(plan_.faults);
-    for (const scenarios::Operation& operation : plan_.operations)
-      if (!callers_.schedule(operation))
-        request(Instant() + operation.at, operation.node, operation.call);
-    schedule_end();
-    world_.boot_all();
+    if (variant_.servers != nullptr) {
+      callers_.set_servers(*variant_.servers);
+      variant_.servers->start({world_, callers_, [this] { begin_plan(); }});
+    } else {
+      begin_plan();
+      world_.boot_all();
+    }
     run_until([&] { return is_over_ || run_recorder_.breached(); });
     if (hooks_.until_event == 0 && !is_over_) run_recorder_.check_calls();
     RunSummary summary = run_recorder_.take();
@@ -238,13 +239,29 @@ class Run final : private sim::NodeFactory {
   }
 
  private:
+  void begin_plan() {
+    const Duration start = world_.now() - Instant();
+    std::vector<sim::Fault> faults = plan_.faults;
+    for (sim::Fault& fault : faults)
+      fault.at = fault.at + start;
+    world_.schedule(faults);
+    for (scenarios::Operation operation : plan_.operations) {
+      // Whoever has set Variant::servers carries out the strikes.
+      if (operation.kind == scenarios::OperationKind::kStrike) continue;
+      operation.at = operation.at + start;
+      if (!callers_.schedule(operation))
+        request(Instant() + operation.at, operation.node, operation.call);
+    }
+    schedule_end();
+  }
+
   void schedule_end() {
     const Duration settle = settle_of(protocol_);
-    const Instant healed = Instant() + plan_.world.length;
+    const Instant healed = world_.now() + plan_.world.length;
     world_.at(healed, [this] {
       world_.heal(sim::NodeSet::first(protocol_.nodes));
       if (protocol_.calls.empty()) return;
-      callers_.make_last_calls(variant_.servers, [this] {
+      callers_.make_last_calls([this] {
         const Duration timeout = timeout_of(protocol_);
         const Instant last = last_requests(world_.now(), timeout);
         world_.at(protocol_.requests.empty() ? last : last + timeout * 10,

@@ -26,14 +26,14 @@ namespace holdfast::exec {
 namespace {
 
 using testing::Call;
-using testing::Role;
 
 std::string line_of(const Call& call) {
   const bool is_known = call.outcome != Outcome::kUnknown;
   nlohmann::ordered_json line{{"number", call.number},
                               {"name", call.name},
+                              {"client", call.member.value},
                               {"key", call.key},
-                              {"input", call.role == Role::kWrite ? input_of(call) : ""},
+                              {"input", call.input},
                               {"outcome",
                                call.outcome == Outcome::kOk ? "ok"
                                : is_known                   ? "failed"
@@ -124,10 +124,6 @@ std::pair<std::optional<CommandEnd>, std::string> ask(const ServerTest::CheckCom
 }
 
 }  // namespace
-
-std::string input_of(const Call& call) {
-  return fmt::format("{}_{}_", call.key, call.number);
-}
 
 bool is_idle(const ServerTest::CheckCommand& command) {
   // The input is a pipe, because reading consumes a pipe's bytes even if the command opens

@@ -7,9 +7,6 @@
 
 namespace holdfast::exec {
 
-// Returns what stands for {input} in a write: the key and the call's number, such as "a_12_".
-std::string input_of(const testing::Call& call);
-
 // Returns a check that runs the command.  The command reads one line of JSON for each call.  It
 // exits with 0 if the history is correct, and otherwise prints why and exits with 1.  If it takes
 // too long, the run is undecided.  Any process that the command has started is killed when the

@@ -5,15 +5,19 @@
 #include <filesystem>
 #include <fstream>
 #include <mutex>
+#include <thread>
 
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include "real/wire/descriptor.h"
 #include "sim/plan/keyed_random.h"
 
 #include "scenarios/subjects/protocols/callers.h"
-#include "tools/testing/exec/check_command.h"
+#include "tools/testing/exec/checks.h"
+#include "tools/testing/exec/client_pool.h"
+#include "tools/testing/exec/json_lines.h"
 #include "tools/testing/exec/placeholders.h"
 
 namespace holdfast::exec {
@@ -43,9 +47,14 @@ ProgramContext::Command command_of(const ServerTest& test,
                                    const Words& words,
                                    const Values& values) {
   ProgramContext::Command command{words, test.environment};
-  for (const std::string& usual : Words{"HOME=/", "PATH=" + test.path}) {
+  const fs::path assertions = path_of(posix::LineSource::kAssertions);
+  for (const std::string& usual :
+       Words{"HOME=/",
+             "PATH=" + test.path,
+             "ANTITHESIS_SDK_LOCAL_OUTPUT=" + assertions.string(),
+             "ANTITHESIS_OUTPUT_DIR=" + assertions.parent_path().string()}) {
     const auto is_same = [&](const std::string& own) {
-      return own.starts_with(usual.substr(0, 5));
+      return own.starts_with(usual.substr(0, usual.find('=') + 1));
     };
     if (std::ranges::none_of(test.environment, is_same)) command.environment.push_back(usual);
   }
@@ -96,13 +105,16 @@ void fill_disk(const ServerTest& test, ProgramContext& context) {
     require(::syncfs(root) == 0 && ::creat(kFilledMark, 0644) >= 0);
   }
   require(::syncfs(root) == 0 && ::creat(kSyncedMark, 0644) >= 0 && ::syncfs(root) == 0);
+  tell_simulator(posix::kDiskIsFilled);
 }
 
-// Calls fill_disk().  If an injected disk error makes that fail, the process exits, so that the
-// simulator starts it again.  Any other file error aborts.
+// Calls fill_disk(), once in each boot.  If an injected disk error makes that fail, the process
+// exits, so that the simulator starts it again.  Any other file error aborts.
 void prepare_disk(const ServerTest& test, ProgramContext& context) {
+  // Each boot of a machine is a new process, so statics start afresh at each boot.
+  static std::once_flag has_disk;
   try {
-    fill_disk(test, context);
+    std::call_once(has_disk, [&] { fill_disk(test, context); });
   } catch (const std::system_error& error) {
     std::fprintf(stderr, "the new disk cannot be filled: %s\n", error.what());
     context.disk_has_failed() ? ::_exit(1) : std::abort();
@@ -119,29 +131,44 @@ void prepare_disk(const ServerTest& test, ProgramContext& context) {
   ::_exit(status);
 }
 
-// Finds the written values of `key` in a read's `output`, and converts them to the form that the
-// built-in checks expect.  For the key "a", the value "a_12_" becomes "<12>".
-std::string inputs_in(const std::string& output, const std::string& key) {
-  std::string inputs;
-  for (std::size_t at = 0; (at = output.find(key + "_", at)) != std::string::npos;) {
-    at += key.size() + 1;
-    const std::size_t end = std::min(output.find_first_not_of("0123456789", at), output.size());
-    if (end > at && output[end] == '_') inputs += "<" + output.substr(at, end - at) + ">";
-  }
-  return inputs;
+void sleep_for(Duration time) {
+  std::this_thread::sleep_for(std::chrono::nanoseconds(time.ns()));
 }
 
-void perform(const ServerTest& test,
-             const ServerTest::CallKind& kind,
-             ProgramContext& context,
-             Call& call) {
-  // Each boot of a machine is a new process, so these statics start afresh at each boot.
-  static std::once_flag has_disk;
-  static std::mutex one_at_a_time;
-  std::call_once(has_disk, [&] { prepare_disk(test, context); });
-  const std::unique_lock lock = kind.is_serial ? std::unique_lock(one_at_a_time, std::try_to_lock)
-                                               : std::unique_lock<std::mutex>();
-  if (kind.is_serial && !lock) return call.returns(std::nullopt);
+void await_readiness(const ServerTest& test, ProgramContext& context) {
+  ProgramContext::Command command = command_of(test, test.ready, values_of(context));
+  command.limit = test.program.timeout * kTimeoutsPerCommand;
+  // The server gets a start first.  The pauses grow, because a command can cost as much as the
+  // server.
+  for (int attempt = 0; attempt == 0 || context.run(command).status != 0; ++attempt)
+    sleep_for(test.program.timeout * (1 + attempt / 2));
+  tell_simulator(posix::kNodeIsReady);
+}
+
+// Runs the client that chooses its own calls, and starts it again whenever it ends.
+[[noreturn]] void run_own_calls(const ServerTest& test, ProgramContext& context) {
+  ProgramContext::Command command = command_of(test, test.client.command, values_of(context));
+  for (int starts = 1;; ++starts) {
+    tell_simulator(posix::kClientStarts);
+    const real::Descriptor lines =
+        real::open_descriptor(path_of(posix::LineSource::kCalls), O_WRONLY);
+    command.output = lines.get();
+    context.run(command);
+    sleep_for(test.program.timeout * std::min(starts, 32));
+  }
+}
+
+void start_helpers(const ServerTest& test,
+                   ProgramContext& context,
+                   const posix::BootSettings& settings) {
+  const bool asks = settings.awaits_ready != 0 && !test.ready.empty();
+  const bool calls = context.self().value > test.program.nodes && test.client.chooses_calls;
+  if (!asks && !calls) return;
+  prepare_disk(test, context);
+  std::thread(asks ? await_readiness : run_own_calls, std::cref(test), std::ref(context)).detach();
+}
+
+Values values_for(const ServerTest& test, const ProgramContext& context, const Call& call) {
   Values values = values_of(context);
   int node = testing::user::Servers::asked_by(call);
   if (node == 0)
@@ -151,6 +178,40 @@ void perform(const ServerTest& test,
                  {"key", call.key},
                  {"input", input_of(call)},
                  {"number", std::to_string(call.number)}});
+  return values;
+}
+
+ClientPool::Options pool_options_of(const ServerTest& test, const ProgramContext& context) {
+  ProgramContext::Command command = command_of(test, test.client.command, values_of(context));
+  command.limit = test.program.timeout * kTimeoutsPerCommand;
+  return {command, test.client.processes, test.program.timeout};
+}
+
+void send_line(const ServerTest& test,
+               const ServerTest::CallKind& kind,
+               ProgramContext& context,
+               Call& call) {
+  static ClientPool pool(context, pool_options_of(test, context));
+  const auto [outcome, output] = pool.ask(filled(kind.line, values_for(test, context, call)));
+  if (outcome == Outcome::kOk) {
+    call.returns(kept_output(test, call, output));
+  } else if (outcome == Outcome::kFailed || kind.role == Role::kRead) {
+    call.returns(std::nullopt);
+  }
+}
+
+// Returns a descriptor from which `text` can be read.  The text fits into a pipe.
+real::Descriptor descriptor_with(const std::string& text) {
+  real::Pipe pipe = real::make_pipe().value();
+  HOLDFAST_CHECK(real::write_all(pipe.write_end.get(), text) == 0, text);
+  return std::move(pipe.read_end);
+}
+
+void run_commands(const ServerTest& test,
+                  const ServerTest::CallKind& kind,
+                  ProgramContext& context,
+                  Call& call) {
+  const Values values = values_for(test, context, call);
   ProgramContext::Exit end;
   bool may_have_effect = false;
   for (const Words& words : kind.commands) {
@@ -162,6 +223,9 @@ void perform(const ServerTest& test,
       const bool is_killed = kind.is_killed && call.draw(2) == 0;
       command.killed_at_write =
           is_killed ? static_cast<int>(sim::log_uniform(call.draw(UINT64_MAX), 1, 200)) : 0;
+      const real::Descriptor input =
+          kind.input ? descriptor_with(filled(*kind.input, values)) : real::Descriptor();
+      command.input = input.get();
       end = context.run(command);
     } while (end.status == kKilled && command.killed_at_write != 0);
     if (end.status != 0) break;
@@ -169,13 +233,23 @@ void perform(const ServerTest& test,
   if (kind.wrong.contains(end.status) && !context.disk_has_failed())
     context.emit(kWrongExit, {end.status});
   if (end.status == 0) {
-    const bool is_read = kind.role == Role::kRead;
-    call.returns(test.check_name.empty() ? end.output
-                 : is_read               ? inputs_in(end.output, call.key)
-                                         : "");
+    call.returns(kept_output(test, call, end.output));
   } else if (kind.role == Role::kRead || (kind.not_done.contains(end.status) && !may_have_effect)) {
     call.returns(std::nullopt);
   }
+}
+
+void perform(const ServerTest& test,
+             const ServerTest::CallKind& kind,
+             ProgramContext& context,
+             Call& call) {
+  static std::mutex one_at_a_time;
+  prepare_disk(test, context);
+  const std::unique_lock lock = kind.is_serial ? std::unique_lock(one_at_a_time, std::try_to_lock)
+                                               : std::unique_lock<std::mutex>();
+  // Only a plan that was written by hand can ask for one of the client's own calls.
+  if ((kind.is_serial && !lock) || kind.is_own()) return call.returns(std::nullopt);
+  (kind.line.empty() ? run_commands : send_line)(test, kind, context, call);
 }
 
 std::string judge_exit(testing::JudgeMemory&, const testing::Observation& observation) {
@@ -203,17 +277,20 @@ testing::Program program_of(const ServerTest& test) {
   program.judges = {{.name = "exit_status",
                      .impact = "a program reports an error that it should never meet",
                      .check = judge_exit}};
-  if (test.check_name == "register")
-    program.checks = {testing::linearizable(testing::register_model)};
-  if (test.check_name == "list") program.checks = {testing::linearizable(testing::list_model)};
-  if (test.check_name == "set") program.checks = {testing::nothing_lost()};
-  if (test.check_name == "none") program.checks = {testing::no_check()};
-  if (test.check_name.empty()) program.checks = {check_by_command(test.check_command)};
+  program.checks = checks_of(test);
   return program;
 }
 
 posix::Executables executables_of(const ServerTest& test) {
-  posix::Executables executables{test.inputs, test.after_faults};
+  posix::Executables executables = test.executables;
+  executables.site = {test.file.c_str(), test.nodes_line};
+  executables.has_first = !test.first.empty();
+  executables.at_boot = std::bind_front(start_helpers, std::cref(test));
+  executables.make_reader = std::bind_front(make_line_reader, std::cref(test));
+  for (const ServerTest::CallKind& kind : test.calls) {
+    executables.plans.weights.push_back(kind.is_own() ? 0 : kind.weight);
+    if (kind.is_own()) executables.own_calls.push_back(kind.name);
+  }
   // This selects the calls that test whether a node works again after the faults.  Reads are
   // preferred, because another call, such as a ping, might succeed without the node's data.
   for (const Role role : {Role::kRead, Role::kWrite, Role::kOther}) {

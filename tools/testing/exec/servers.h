@@ -7,9 +7,8 @@
 
 namespace holdfast::exec {
 
-// `test` must outlive the result.
+// `test` must outlive both results.
 testing::Program program_of(const ServerTest& test);
-
 posix::Executables executables_of(const ServerTest& test);
 
 }  // namespace holdfast::exec

@@ -21,6 +21,7 @@
 #include "tools/testing/exec/placeholders.h"
 #include "tools/testing/posix/kernel/elf_file.h"
 #include "tools/testing/posix/kernel/files/real_files.h"
+#include "tools/testing/posix/program_plans.h"
 
 namespace holdfast::exec {
 namespace {
@@ -29,6 +30,8 @@ namespace fs = std::filesystem;
 using Names = std::vector<std::string_view>;
 
 constexpr std::uint64_t kCopiedBytesMax = 16 << 20;
+// The standard input of a call must fit into a pipe.
+constexpr std::size_t kInputBytesMax = 32 << 10;
 // The limit for `check_timeout` stays below two minutes, because shrinking takes a run that lasts
 // so long for a crash.
 constexpr Duration kCheckTimeoutMax = Duration::seconds(100);
@@ -76,35 +79,31 @@ class TestReader final : public real::ConfigReader {
   TestReader(const toml::table& root, const std::string& file)
       : ConfigReader(root, file),
         folder_(fs::path(file).parent_path()) {
-    test_.inputs = {file};
+    test_.file = file;
+    test_.executables.inputs = {file};
     test_.program.name =
         std::regex_replace(fs::path(file).stem().string(), std::regex(R"([^\w-])"), "_");
   }
 
   ServerTest read() {
     known(root(),
-          {"calls",
-           "calls_max",
-           "check",
-           "check_timeout",
-           "clients",
-           "copy",
-           "date",
-           "disk_errors",
-           "environment",
-           "failing_calls",
-           "files",
-           "nodes",
-           "show",
-           "timeout",
-           "wipes"});
+          {"calls",       "calls_max",     "calls_min", "check",   "check_timeout", "checks",
+           "client",      "client_faults", "clients",   "copy",    "date",          "disk_errors",
+           "environment", "failing_calls", "faults",    "files",   "keys",          "nodes",
+           "programs",    "roles",         "show",      "timeout", "wipes",         "without"});
     read_world();
+    read_amounts();
+    read_faults();
     read_real_files();
-    read_check();
+    read_checks();
     read_texts();
     read_nodes();
+    read_roles();
+    read_client();
     read_calls();
-    require_call_at_node();
+    if (errors().empty()) require_call_at_node();
+    if (errors().empty()) require_calls_for_client();
+    if (errors().empty()) require_calls_for_checks();
     return std::move(test_);
   }
 
@@ -227,10 +226,6 @@ class TestReader final : public real::ConfigReader {
     testing::Program& program = test_.program;
     program.has_journal = true;
     program.clients = count(root(), "clients", 6, 1);
-    program.calls_max = root()["calls_max"].value_or(30);
-    if (root().contains("calls_max") &&
-        (!root()["calls_max"].is_integer() || program.calls_max < 10 || program.calls_max > 10'000))
-      fail(*root().get("calls_max"), "calls_max", "must be a number from 10 to 10000");
     program.wipes = count(root(), "wipes", 100, 0);
     program.timeout = parsed(root(),
                              "timeout",
@@ -238,7 +233,6 @@ class TestReader final : public real::ConfigReader {
                              Need::kOptional,
                              protocol_text::parse_duration)
                           .value_or(program.timeout);
-    if (!flag(root(), "disk_errors").value_or(true)) program.without = testing::disk_errors();
     if (!root().contains("date")) return;
     const std::optional<toml::date> date = root()["date"].value_exact<toml::date>();
     if (!date || date->year < 1970 || date->year > 2100)
@@ -249,17 +243,84 @@ class TestReader final : public real::ConfigReader {
     program.date = Duration::seconds(std::chrono::sys_seconds(day).time_since_epoch().count());
   }
 
+  int number_between(const toml::table& in, const std::string& key, int least, int otherwise) {
+    constexpr int kMost = 10'000;
+    if (!in.contains(key)) return otherwise;
+    const std::int64_t value = in[key].value_exact<std::int64_t>().value_or(-1);
+    if (value >= least && value <= kMost) return static_cast<int>(value);
+    fail(*in.get(key), full(key), fmt::format("must be a number from {} to {}", least, kMost));
+    return otherwise;
+  }
+
+  void read_amounts() {
+    testing::Program& program = test_.program;
+    const int least = test_.executables.plans.calls_min =
+        number_between(root(), "calls_min", 10, 10);
+    const int usual = root().contains("client") ? 300 : 30;
+    program.calls_max = number_between(root(), "calls_max", least, std::max(least, usual));
+    program.keys.resize(static_cast<std::size_t>(count(root(), "keys", 26, 3)));
+    for (char letter = 'a'; std::string & key : program.keys)
+      key = letter++;
+  }
+
+  // Returns the kinds of faults that a list names.  "aimed" is no kind, and is left to the caller.
+  std::set<sim::FaultKind> faults_in(const std::string& key) {
+    std::set<sim::FaultKind> kinds;
+    const std::string type = R"(a list such as ["power", "pause"])";
+    for_each<std::string>(root(), key, type, [&](const std::string& name) -> std::string {
+      if (name == "aimed" && key == "without") {
+        test_.executables.plans.has_strikes = false;
+        return "";
+      }
+      Names groups;
+      bool is_known = false;
+      for (const posix::FaultGroup& group : posix::fault_groups()) {
+        groups.push_back(group.name);
+        for (const sim::FaultKind kind : group.kinds) {
+          if (name != group.name && name != sim::info(kind).name) continue;
+          kinds.insert(kind);
+          is_known = true;
+        }
+      }
+      if (is_known) return "";
+      return fmt::format("'{}' is no fault here; use {}, or a name from docs/test/server-faults.md",
+                         name,
+                         fmt::join(groups, ", "));
+    });
+    return kinds;
+  }
+
+  void read_faults() {
+    posix::PlanChoices& plans = test_.executables.plans;
+    plans.has_strikes = true;
+    plans.needs_faults = root().contains("faults") || root().contains("without");
+    plans.spares_clients = !flag(root(), "client_faults").value_or(!root().contains("client"));
+    const std::set<sim::FaultKind> only = faults_in("faults");
+    std::set<sim::FaultKind> without = faults_in("without");
+    if (!flag(root(), "disk_errors").value_or(true))
+      for (const sim::FaultKind kind : testing::disk_errors())
+        without.insert(kind);
+    for (const posix::FaultGroup& group : posix::fault_groups())
+      for (const sim::FaultKind kind : group.kinds)
+        if (without.contains(kind) || (root().contains("faults") && !only.contains(kind)))
+          test_.program.without.push_back(kind);
+  }
+
   std::string copy_file(const fs::path& real_path, const std::string& path) {
     const auto bytes = tools::read_file(real_path, kCopiedBytesMax);
     if (!bytes) return bytes.error();
     if ((copied_bytes_ += bytes->size() + path.size()) > kCopiedBytesMax)
       return "has more than 16 MiB; use `show` for files that are only read";
     test_.files[path] = {*bytes, static_cast<unsigned>(fs::status(real_path).permissions())};
-    test_.inputs.insert(real_path);
+    test_.executables.inputs.insert(real_path);
     return "";
   }
 
   void read_real_files() {
+    for_each<std::string>(
+        root(), "programs", R"(a list such as ["psql", "./helper"])", [&](std::string name) {
+          return show_program(name);
+        });
     for (const std::string key : {"show", "copy"}) {
       for_each<std::string>(
           root(),
@@ -288,44 +349,64 @@ class TestReader final : public real::ConfigReader {
     }
   }
 
-  void read_check() {
+  void read_checks() {
+    ServerTest::CheckCommand usual{.folder = folder_.empty() ? "." : folder_};
+    usual.limit = parsed(root(),
+                         "check_timeout",
+                         R"(a time such as "1m")",
+                         Need::kOptional,
+                         protocol_text::parse_duration)
+                      .value_or(usual.limit);
+    if (usual.limit <= Duration() || usual.limit > kCheckTimeoutMax)
+      fail(*root().get("check_timeout"), "check_timeout", "must be above 0, and at most 100s");
+    const toml::table* const checks = table("checks", Need::kOptional);
+    if (checks == nullptr || checks->empty())
+      return read_check(root(), "check", {.command = usual});
+    refuse(root(), {"check"}, "does not go with [checks]; move it there, and give it a name");
+    enter("checks");
+    for (const auto& [key, node] : *checks)
+      read_check(
+          *checks, std::string(key.str()), {.name = std::string(key.str()), .command = usual});
+  }
+
+  void read_check(const toml::table& in, const std::string& key, ServerTest::Check check) {
     const std::string type =
         R"("register", "list", "set", a command such as ["./check.py"], or "none" to accept all answers)";
-    ServerTest::CheckCommand& command = test_.check_command;
-    command.limit = parsed(root(),
-                           "check_timeout",
-                           R"(a time such as "1m")",
-                           Need::kOptional,
-                           protocol_text::parse_duration)
-                        .value_or(command.limit);
-    if (command.limit <= Duration() || command.limit > kCheckTimeoutMax)
-      fail(*root().get("check_timeout"), "check_timeout", "must be above 0, and at most 100s");
-    if (!root()["check"].is_array()) {
-      test_.check_name = text(root(), "check", type, Need::kRequired).value_or("");
-      if (root()["check"].is_string() &&
-          std::ranges::count(Names{"register", "list", "set", "none"}, test_.check_name) == 0)
-        fail(*root().get("check"), "check", "must be " + type);
-      return;
+    if (in.contains(key)) check.line = in.get(key)->source().begin.line;
+    if (in[key].is_array()) {
+      read_check_command(in, key, type, check.command);
+    } else {
+      check.model = text(in, key, type, Need::kRequired).value_or("");
+      if (in[key].is_string() &&
+          std::ranges::count(Names{"register", "list", "set", "none"}, check.model) == 0)
+        fail(*in.get(key), full(key), "must be " + type);
     }
+    test_.checks.push_back(std::move(check));
+  }
+
+  void read_check_command(const toml::table& in,
+                          const std::string& key,
+                          const std::string& type,
+                          ServerTest::CheckCommand& command) {
     Words& words = command.words;
-    for_each<std::string>(root(), "check", type, [&](const std::string& word) {
+    for_each<std::string>(in, key, type, [&](const std::string& word) {
       const bool is_searched = word.find('/') == std::string::npos;
       words.push_back(!words.empty() ? word
                       : is_searched  ? search_path(word)
                                      : fs::absolute(folder_ / word).string());
       const std::string path = words.size() == 1 ? words[0] : (folder_ / word).string();
-      if (std::error_code ignored; fs::is_regular_file(path, ignored)) test_.inputs.insert(path);
+      if (std::error_code ignored; fs::is_regular_file(path, ignored))
+        test_.executables.inputs.insert(path);
       if (words.size() > 1) return std::string();
       return ::access(path.c_str(), X_OK) == 0
                  ? problem_of_script(path)
                  : "'" + word + "' is missing or not executable; correct its path";
     });
-    if (root()["check"].as_array()->empty()) fail(*root().get("check"), "check", "must be " + type);
-    command.folder = folder_.empty() ? "." : folder_;
+    if (in[key].as_array()->empty()) fail(*in.get(key), full(key), "must be " + type);
     if (errors().empty() && is_idle(command))
       fail(
-          *root().get("check"),
-          "check",
+          *in.get(key),
+          full(key),
           R"(exits with 0 without reading its standard input, so it checks nothing; let it read the history, or write "none")");
   }
 
@@ -348,7 +429,8 @@ class TestReader final : public real::ConfigReader {
     const toml::table* const nodes = table("nodes", Need::kRequired);
     if (nodes == nullptr) return;
     enter("nodes");
-    known(*nodes, {"after_faults", "count", "first", "kill_children", "run", "signals", "wrong"});
+    known(*nodes,
+          {"after_faults", "count", "first", "kill_children", "ready", "run", "signals", "wrong"});
     test_.program.nodes = count(*nodes, "count", 6, 1);
     test_.first = commands(*nodes, "first", kMachinePlaceholders, Need::kOptional);
     if (const toml::array* const run = array(*nodes, "run", kCommandType, Need::kRequired))
@@ -356,8 +438,11 @@ class TestReader final : public real::ConfigReader {
     test_.wrong_for_server = statuses(*nodes, "wrong");
     test_.wrong_for_server.insert(128 + SIGPIPE);
     read_after_faults(*nodes);
-    test_.program.kills_children = flag(*nodes, "kill_children").value_or(true);
-    if (!nodes->contains("signals")) test_.program.signals = {SIGTERM};
+    read_ready(*nodes);
+    test_.nodes_line = nodes->source().begin.line;
+    const bool kills = std::ranges::count(test_.program.without, sim::FaultKind::kRestart) == 0;
+    test_.program.kills_children = flag(*nodes, "kill_children").value_or(kills);
+    if (!nodes->contains("signals") && kills) test_.program.signals = {SIGTERM};
     for_each<std::string>(
         *nodes, "signals", R"(a list such as ["TERM", "HUP"])", [&](const std::string& name) {
           const int signal =
@@ -370,6 +455,60 @@ class TestReader final : public real::ConfigReader {
         });
   }
 
+  // The text is compared with one line of output, as it is.
+  static std::string problem_of_text(const std::string& text) {
+    if (text.empty() || text.find('\n') != std::string::npos)
+      return "must be a part of one line that the server prints";
+    return placeholders_in(text).empty() ? "" : "cannot have placeholders; leave that part out";
+  }
+
+  void read_ready(const toml::table& nodes) {
+    const toml::node* const ready = nodes.get("ready");
+    if (ready == nullptr) return;
+    test_.executables.awaits_ready = true;
+    if (ready->is_array()) {
+      test_.ready = command_of(*ready, "ready", kMachinePlaceholders);
+      return;
+    }
+    const std::string text = ready->value_or(std::string());
+    test_.executables.ready_text = filled(text, {});
+    if (const std::string problem = problem_of_text(text); !problem.empty())
+      fail(*ready, full("ready"), problem + ", or use a command");
+  }
+
+  void read_roles() {
+    // The table has lost the order of the file, but faults aim most often at the first role.
+    std::map<toml::source_position, std::pair<std::string, std::string>> in_order;
+    enter("");
+    for_each_text("roles", [&](const std::string& name, const std::string& text) {
+      in_order[root()["roles"][name].node()->source().begin] = {name, filled(text, {})};
+      return problem_of_text(text);
+    });
+    for (const auto& [position, role] : in_order) {
+      test_.program.roles.push_back(role.first);
+      test_.executables.role_texts.push_back(role.second);
+    }
+  }
+
+  void read_client() {
+    enter("");
+    const toml::table* const client = table("client", Need::kOptional);
+    if (client == nullptr) return;
+    enter("client");
+    known(*client, {"chooses_calls", "processes", "run"});
+    if (const toml::array* const run = array(*client, "run", kCommandType, Need::kRequired))
+      test_.client.command = command_of(*run, "run", kMachinePlaceholders);
+    test_.client.processes = count(*client, "processes", 64, test_.client.processes);
+    test_.client.chooses_calls = flag(*client, "chooses_calls").value_or(false);
+    if (test_.client.chooses_calls)
+      refuse(*client, {"processes"}, "does not go with `chooses_calls`; raise `clients` instead");
+  }
+
+  void refuse(const toml::table& in, const Names& keys, const std::string& why) {
+    for (const std::string_view key : keys)
+      if (const toml::node* const node = in.get(key)) fail(*node, full(key), why);
+  }
+
   void read_after_faults(const toml::table& nodes) {
     using enum posix::AfterFaults;
     const std::map<std::string, posix::AfterFaults> all{
@@ -378,10 +517,11 @@ class TestReader final : public real::ConfigReader {
     const std::string name = text(nodes, "after_faults", type, Need::kOptional).value_or("serve");
     if (!all.contains(name))
       return fail(*nodes.get("after_faults"), full("after_faults"), "must be " + type);
-    test_.after_faults = all.at(name);
+    test_.executables.after_faults = all.at(name);
   }
 
   void read_calls() {
+    enter("");
     const toml::table* const calls = table("calls", Need::kRequired);
     if (calls == nullptr) return;
     for (const auto& [key, node] : *calls) {
@@ -395,38 +535,114 @@ class TestReader final : public real::ConfigReader {
              "must be a table for one kind of call, such as [calls.put]");
         continue;
       }
-      known(*call, {"killed", "not_done", "role", "run", "serial", "wrong"});
-      const std::string type = R"("write" or "read")";
-      const auto role = text(*call, "role", type, Need::kOptional);
-      if (role && role != "write" && role != "read")
-        fail(*call->get("role"), full("role"), "must be " + type);
-      if (role) kind.role = role == "write" ? testing::Role::kWrite : testing::Role::kRead;
-      kind.commands = commands(*call, "run", kCallPlaceholders, Need::kRequired);
-      kind.not_done = statuses(*call, "not_done");
-      kind.wrong = statuses(*call, "wrong");
-      kind.is_killed = flag(*call, "killed").value_or(false);
-      kind.is_serial = flag(*call, "serial").value_or(false);
-      std::string all_words;
-      for (const Words& words : kind.commands)
-        all_words += fmt::format("{} ", fmt::join(words, " "));
-      const std::vector<std::string> used = placeholders_in(all_words);
-      kind.names_node = std::ranges::count(used, "node") != 0;
-      if (role == "write" && std::ranges::count(used, "input") == 0 && !kind.commands.empty())
-        fail(*call->get("run"),
-             full("run"),
-             "lacks {input}, the value that a write stores; add it, without a $ before it");
+      read_call(*call, kind);
     }
   }
 
+  void read_call(const toml::table& call, ServerTest::CallKind& kind) {
+    known(call,
+          {"checks",
+           "killed",
+           "not_done",
+           "role",
+           "run",
+           "send",
+           "serial",
+           "stdin",
+           "weight",
+           "wrong"});
+    const std::string type = R"("write" or "read")";
+    const auto role = text(call, "role", type, Need::kOptional);
+    if (role && role != "write" && role != "read")
+      fail(*call.get("role"), full("role"), "must be " + type);
+    if (role) kind.role = role == "write" ? testing::Role::kWrite : testing::Role::kRead;
+    for_each<std::string>(
+        call, "checks", "a list of names from [checks]", [&](const std::string& name) {
+          kind.checks.insert(name);
+          return root()["checks"][name] ? "" : "'" + name + "' is not in the table [checks]";
+        });
+    kind.is_serial = flag(call, "serial").value_or(false);
+    kind.weight = static_cast<std::uint32_t>(number_between(call, "weight", 0, 1));
+    const Names for_commands{"killed", "not_done", "stdin", "wrong"};
+    if (call.contains("send")) {
+      refuse(call, for_commands, "goes only with `run`");
+      refuse(call, {"run"}, "does not go with `send`; remove one of them");
+      read_line(call, kind);
+    } else if (test_.client.chooses_calls && !call.contains("run")) {
+      refuse(call, for_commands, "goes only with `run`");
+      return refuse(
+          call, {"serial", "weight"}, "has no effect, because the client chooses this call");
+    } else {
+      kind.commands = commands(call, "run", kCallPlaceholders, Need::kRequired);
+      kind.input = input_text(call, "stdin");
+      kind.not_done = statuses(call, "not_done");
+      kind.wrong = statuses(call, "wrong");
+      kind.is_killed = flag(call, "killed").value_or(false);
+    }
+    std::string all_words = kind.line + " " + kind.input.value_or("");
+    for (const Words& words : kind.commands)
+      all_words += fmt::format(" {}", fmt::join(words, " "));
+    const std::vector<std::string> used = placeholders_in(all_words);
+    kind.names_node = std::ranges::count(used, "node") != 0;
+    const std::string key = kind.line.empty() ? "run" : "send";
+    if (role == "write" && std::ranges::count(used, "input") == 0 && !kind.is_own())
+      fail(*call.get(key),
+           full(key),
+           "lacks {input}, the value that a write stores; add it, without a $ before it");
+  }
+
+  // Reads a text that a call writes to the standard input of a program.
+  std::optional<std::string> input_text(const toml::table& call, const std::string& key) {
+    std::optional<std::string> input = text(call, key, "a string", Need::kOptional);
+    if (!input) return input;
+    const std::string problem = input->size() > kInputBytesMax
+                                    ? "has more than 32 KiB; put the text into [files]"
+                                    : unknown_placeholder(*input, kCallPlaceholders);
+    if (!problem.empty()) fail(*call.get(key), full(key), problem);
+    return input;
+  }
+
+  void read_line(const toml::table& call, ServerTest::CallKind& kind) {
+    kind.line = input_text(call, "send").value_or("?");
+    if (kind.line.empty() || kind.line.find('\n') != std::string::npos)
+      refuse(call, {"send"}, "must be one line, without a line break");
+    if (!root().contains("client") || test_.client.chooses_calls)
+      refuse(call, {"send"}, "needs a table [client] without `chooses_calls`, which gets the line");
+  }
+
   void require_call_at_node() {
-    if (!errors().empty() || test_.program.nodes == 1 ||
-        test_.after_faults != posix::AfterFaults::kServe ||
+    if (test_.program.nodes == 1 || test_.executables.after_faults != posix::AfterFaults::kServe ||
         std::ranges::any_of(test_.calls, &ServerTest::CallKind::names_node))
       return;
     fail(*root().get("calls"),
          "calls",
          "no call has {node}, so the test cannot see whether each node serves after the faults; "
          R"(add such a call, or write after_faults = "run" in [nodes])");
+  }
+
+  void require_calls_for_client() {
+    const auto uses_client = [](const ServerTest::CallKind& kind) { return kind.commands.empty(); };
+    if (!root().contains("client") || std::ranges::any_of(test_.calls, uses_client)) return;
+    fail(*root().get("client"),
+         "client",
+         test_.client.chooses_calls ? "makes no call; add a table [calls.NAME] without `run`"
+                                    : "gets no call; give a call `send` in place of `run`");
+  }
+
+  void require_calls_for_checks() {
+    for (const ServerTest::Check& check : test_.checks) {
+      if (check.name.empty()) continue;
+      std::set<testing::Role> roles;
+      for (const ServerTest::CallKind& kind : test_.calls)
+        if (check.sees(kind)) roles.insert(kind.role);
+      const bool has_both =
+          roles.contains(testing::Role::kWrite) && roles.contains(testing::Role::kRead);
+      if (check.is_command() || check.model == "none" ? !roles.empty() : has_both) continue;
+      fail(*root()["checks"][check.name].node(),
+           "checks." + check.name,
+           fmt::format("sees {}, so it checks nothing; name it in the `checks` of such calls",
+                       roles.empty() ? "no call" : "no write, or no read"));
+    }
   }
 
   const fs::path folder_;

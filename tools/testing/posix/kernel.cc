@@ -8,6 +8,7 @@
 
 #include "tools/testing/posix/kernel/call_names.h"
 #include "tools/testing/posix/kernel/files/copies.h"
+#include "tools/testing/posix/kernel/line_file.h"
 #include "tools/testing/posix/kernel/pipes.h"
 
 namespace holdfast::posix {
@@ -180,6 +181,7 @@ long Kernel::answer(const SystemCall& call) {
   }
   signals_.judge_fault(call);
   result = threads_.answer(call);
+  if (result == kNotModelled) result = answer_about_line_files(call, descriptors_);
   if (result == kNotModelled) result = files_.answer(call);
   if (result == kNotModelled) result = answer_about_pipes(call, descriptors_);
   if (result == kNotModelled) result = descriptors_.answer(call);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <stdexcept>
 #include <thread>
+#include <tuple>
 
 #include <fmt/format.h>
 #include <pthread.h>
@@ -19,8 +20,11 @@ namespace {
 // inside the code that models the Linux kernel.
 class MachineProcess final : public testing::ProgramContext {
  public:
-  MachineProcess(int socket, const std::vector<testing::Program>& programs)
+  MachineProcess(int socket,
+                 const std::vector<testing::Program>& programs,
+                 const Executables& executables)
       : simulator_(socket),
+        executables_(executables),
         program_(programs.at(static_cast<std::size_t>(simulator_.boot().numbers[0]))),
         kernel_(simulator_, program_) {}
 
@@ -67,6 +71,9 @@ class MachineProcess final : public testing::ProgramContext {
   }
 
   [[noreturn]] void first_thread() {
+    const BootSettings& settings = simulator_.settings();
+    std::this_thread::sleep_for(std::chrono::nanoseconds(settings.start_delay_ns));
+    if (executables_.at_boot) executables_.at_boot(*this, settings);
     if (self().value <= program_.nodes) program_.main(*this);
     take_calls();
   }
@@ -101,6 +108,7 @@ class MachineProcess final : public testing::ProgramContext {
   }
 
   Simulator simulator_;
+  const Executables& executables_;
   // This is a copy, because exit() destroys the user's Program if it is static, while other threads
   // still use it to serve calls.
   const testing::Program program_;
@@ -110,14 +118,17 @@ class MachineProcess final : public testing::ProgramContext {
 
 }  // namespace
 
-void run_machine_process(int socket, const std::vector<testing::Program>& programs) {
-  std::pair both(socket, &programs);
+void run_machine_process(int socket,
+                         const std::vector<testing::Program>& programs,
+                         const Executables& executables) {
+  std::tuple all(socket, &programs, &executables);
   run_on_hosts(
       [](void* argument) {
-        const auto [own_socket, all] = *static_cast<decltype(both)*>(argument);
-        MachineProcess(own_socket, *all).boot();
+        const auto [own_socket, own_programs, own_executables] =
+            *static_cast<decltype(all)*>(argument);
+        MachineProcess(own_socket, *own_programs, *own_executables).boot();
       },
-      &both);
+      &all);
 }
 
 }  // namespace holdfast::posix

@@ -4,11 +4,13 @@
 
 #include <vector>
 
-#include "tools/testing/posix/program.h"
+#include "tools/testing/posix/executables.h"
 
 namespace holdfast::posix {
 
 // The simulator at the other end of `socket` says which program and machine this is.
-[[noreturn]] void run_machine_process(int socket, const std::vector<testing::Program>& programs);
+[[noreturn]] void run_machine_process(int socket,
+                                      const std::vector<testing::Program>& programs,
+                                      const Executables& executables);
 
 }  // namespace holdfast::posix

@@ -319,13 +319,19 @@ testing::ProgramContext::Exit ProcessCalls::run(testing::ProgramContext::Command
   const std::shared_ptr<Process> child = add_child();
   child->command = child->session = child->group = child->id;
   child->descriptors = parts_.descriptors.standard(command.keeps_output ? output : nullptr);
+  const std::shared_ptr<Description> given_output = parts_.descriptors.find(command.output);
+  if (given_output) child->descriptors[1] = {given_output};
+  if (const auto input = parts_.descriptors.find(command.input)) child->descriptors[0] = {input};
   child->actions = {};
   child->takes_signals = command.takes_signals;
   child->killed_at_write = command.killed_at_write;
   threads_.start(child, child->id, loaded->registers).blocked = 0;
   adopt(*child, std::move(*loaded));
   const auto has_ended = [&] { return child->has_ended; };
-  threads_.wait_uninterrupted(has_ended, threads_.now() + command.limit);
+  const auto is_over = [&] {
+    return has_ended() || (given_output && (given_output->events() & POLLERR) != 0);
+  };
+  threads_.wait_uninterrupted(is_over, threads_.now() + command.limit);
   for (const std::shared_ptr<Process>& each : threads_.processes())
     if (each->command == child->id) threads_.end_process(*each, SIGKILL);
   threads_.wait_uninterrupted(has_ended);

@@ -48,6 +48,10 @@ class ProgramContext {
     // N is 0.
     Duration limit = Duration::max();
     int killed_at_write = 0;
+    // Descriptors of the caller that become the standard input and output, unless they are -1.  If
+    // `output` is a pipe, closing its other end kills the process.
+    int input = -1;
+    int output = -1;
   };
 
   struct Exit {

@@ -28,7 +28,8 @@
 #include "tools/testing/posix/kernel/traps.h"
 #include "tools/testing/posix/launcher.h"
 #include "tools/testing/posix/machine_process.h"
-#include "tools/testing/posix/remote_process.h"
+#include "tools/testing/posix/program_plans.h"
+#include "tools/testing/posix/server_run.h"
 #include "tools/testing/runner/protocol_subject.h"
 #include "tools/testing/runner/stack.h"
 #include "tools/testing/runner/system_calls.h"
@@ -38,11 +39,6 @@ namespace {
 
 namespace user = testing::user;
 
-// A run gets this multiple of Program::timeout to recover after its faults have ended.  The
-// modelled TCP alone needs up to 200 such timeouts to give up a dead connection.
-constexpr int kSettleTimeouts = 600;
-// A server counts as staying up once it has run for this multiple of Program::timeout.
-constexpr int kStayingTimeouts = 10;
 constexpr const char* kNoCheck = "none";
 
 // Returns checks whose messages call the machine of a call a client.
@@ -56,11 +52,6 @@ std::vector<testing::Check> naming_clients(std::vector<testing::Check> checks) {
     };
   }
   return checks;
-}
-
-bool kills_children(const testing::Program& program) {
-  return program.kills_children &&
-         program.calls.size() + program.signals.size() < explore::kOperationKinds;
 }
 
 testing::Protocol protocol_of(const testing::Program& program) {
@@ -143,56 +134,6 @@ std::string problem_of(const std::vector<testing::Program>& programs) {
   return why_traps_cannot_work();
 }
 
-// Moves each planned disk error to the time of the next client call, and makes it longer and more
-// likely to strike.  A program's disk is mostly idle, so errors at random times would rarely hit.
-void aim_disk_errors(scenarios::RunPlan& plan, Duration timeout) {
-  for (sim::Fault& fault : plan.faults) {
-    if (fault.kind < sim::FaultKind::kOpenError || fault.kind > sim::FaultKind::kDiskFull) continue;
-    const auto next =
-        std::ranges::lower_bound(plan.operations, fault.at, {}, &scenarios::Operation::at);
-    if (next != plan.operations.end()) fault.at = next->at;
-    fault.duration = std::max(fault.duration, timeout);
-    fault.arg = fault.kind == sim::FaultKind::kDiskFull
-                    ? fault.arg / 10 + 1
-                    : std::max<std::int64_t>(fault.arg, 300'000);
-  }
-  std::ranges::stable_sort(plan.faults, {}, &sim::Fault::at);
-}
-
-// Half of the runs have up to eight signals.
-void add_signals(scenarios::RunPlan& plan, const testing::Program& program) {
-  const sim::KeyedRandom random = sim::KeyedRandom(plan.world.seed).at("signals");
-  if (program.signals.empty() || !sim::chance(random.draw(0), 500'000)) return;
-  for (auto left = sim::below(random.draw(1), 8) + 1; left > 0; --left) {
-    const sim::KeyedRandom key = random.at(left);
-    plan.operations.push_back(
-        {.at = sim::uniform(key.draw(0), Duration(), plan.world.length),
-         .node = {static_cast<std::uint8_t>(sim::uniform(key.draw(1), 1, program.nodes))},
-         .kind = scenarios::OperationKind::kAsk,
-         .call = request_for(program.signals[sim::below(key.draw(2), program.signals.size())])});
-  }
-  std::ranges::stable_sort(plan.operations, {}, &scenarios::Operation::at);
-}
-
-// A third of the runs try up to four times to kill a child.  Many children exist only during a
-// client's call, so each attempt comes shortly after a call has begun.
-void add_kills(scenarios::RunPlan& plan, const testing::Program& program) {
-  const sim::KeyedRandom random = sim::KeyedRandom(plan.world.seed).at("children");
-  const std::size_t planned = plan.operations.size();
-  if (!kills_children(program) || planned == 0 || !sim::chance(random.draw(0), 333'333)) return;
-  for (auto left = sim::below(random.draw(1), 4) + 1; left > 0; --left) {
-    const sim::KeyedRandom key = random.at(left);
-    const Duration at = plan.operations[sim::below(key.draw(0), planned)].at +
-                        sim::log_uniform(key.draw(1), program.timeout / 100, program.timeout);
-    plan.operations.push_back(
-        {.at = std::min(at, plan.world.length),
-         .node = {static_cast<std::uint8_t>(sim::uniform(key.draw(2), 1, program.nodes))},
-         .kind = scenarios::OperationKind::kAsk,
-         .call = std::string(kKillChildRequest)});
-  }
-  std::ranges::stable_sort(plan.operations, {}, &scenarios::Operation::at);
-}
-
 // Returns the text for RunResult::real_files.  A worker reads each file only once.
 std::string hashes_of(const std::set<std::string>& paths) {
   static std::map<std::string, std::uint64_t> hashes;
@@ -260,7 +201,16 @@ class ProgramSubject final : public tools::ProtocolSubject {
                     .statement = statement,
                     .reference = "docs/test/libraries.md"});
     }
-    if (parts.executables.after_faults == AfterFaults::kNothing) return;
+    if (!runs_executables()) return;
+    add_property({.name = kAssertionsHold,
+                  .statement = "no assertion that a program reports fails",
+                  .reference = "docs/test/server-checks.md"});
+    add_property({.name = kLinesReadable,
+                  .failure = properties::FailureClass::kCrash,
+                  .statement = "the test understands each line that a program writes for it",
+                  .reference = "docs/test/server-clients.md"});
+    if (parts.executables.after_faults == AfterFaults::kNothing && !parts.executables.awaits_ready)
+      return;
     add_property({.name = user::kNodesServe,
                   .failure = properties::FailureClass::kLiveness,
                   .statement = "after the faults have ended, every node works again",
@@ -274,9 +224,11 @@ class ProgramSubject final : public tools::ProtocolSubject {
     if (std::ranges::count(program.checks, kNoCheck, &testing::Check::name) != 0)
       all.emplace_back("the check of answers");
     std::set<sim::FaultKind> faults(program.without.begin(), program.without.end());
-    if (const auto errors = testing::disk_errors(); std::ranges::includes(faults, errors)) {
-      all.emplace_back("disk errors");
-      for (const sim::FaultKind kind : errors)
+    for (const FaultGroup& group : fault_groups()) {
+      const auto is_off = [&](sim::FaultKind kind) { return faults.contains(kind); };
+      if (!std::ranges::all_of(group.kinds, is_off)) continue;
+      all.emplace_back(group.words);
+      for (const sim::FaultKind kind : group.kinds)
         faults.erase(kind);
     }
     for (const sim::FaultKind kind : faults)
@@ -284,6 +236,7 @@ class ProgramSubject final : public tools::ProtocolSubject {
     if (program.nodes > 1 && program.wipes == 0) all.emplace_back("lost disks");
     if (!runs_executables()) return all;
     if (std::ranges::count(program.signals, SIGTERM) == 0) all.emplace_back("the signal TERM");
+    if (!parts_.executables.plans.has_strikes) all.emplace_back("aimed crashes");
     if (!kills_children(program)) all.emplace_back("killing one child");
     if (const AfterFaults duty = parts_.executables.after_faults; duty != AfterFaults::kServe)
       all.push_back(fmt::format("that every node {} after the faults",
@@ -303,27 +256,38 @@ class ProgramSubject final : public tools::ProtocolSubject {
                           std::uint64_t seed,
                           sim::Profile profile) const override {
     scenarios::RunPlan plan = ProtocolSubject::draw(scenario, seed, profile);
-    // The longest delay before a restart is raised to four of the program's timeouts.  A process
-    // that exits at once would otherwise be started thousands of times.
-    plan.world.restart_max = std::max(plan.world.restart_max, *description_.timeout * 4);
-    if (parts_.program.has_journal) plan.world.disk.directories = sim::DirectoryModel::kJournaled;
+    fit_world(plan_source(), plan);
     redraw(plan, plan);
     return plan;
   }
 
   void redraw(const scenarios::RunPlan&, scenarios::RunPlan& plan) const override {
-    testing::Protocol without_signals = description_;
-    without_signals.requests.clear();
-    user::draw_items(without_signals, plan);
-    aim_disk_errors(plan, *description_.timeout);
-    add_kills(plan, parts_.program);
-    add_signals(plan, parts_.program);
+    draw_program_items(plan_source(), plan);
+  }
+
+  std::string validate(const scenarios::RunPlan& plan) const override {
+    const auto is_strike = [&](const scenarios::Operation& operation) {
+      return operation.kind == scenarios::OperationKind::kStrike &&
+             operation.node.value <= parts_.program.nodes && runs_executables();
+    };
+    scenarios::RunPlan rest = plan;
+    std::erase_if(rest.operations, is_strike);
+    const std::string problem = ProtocolSubject::validate(rest);
+    // Every command validates a plan before it forks its workers, so these all share the disks.
+    if (problem.empty()) first_disks();
+    return problem;
   }
 
   scenarios::RunResult run(const scenarios::RunPlan& plan,
                            StackPool& stacks,
                            const scenarios::RunHooks& hooks) const override {
-    scenarios::RunResult result = ProtocolSubject::run(plan, stacks, hooks);
+    scenarios::RunHooks with_sites = hooks;
+    if (hooks.at_violation)
+      with_sites.at_violation = [&](const auto& found) { hooks.at_violation(placed(found)); };
+    scenarios::RunResult result = ProtocolSubject::run(plan, stacks, with_sites);
+    result.violations = placed(std::move(result.violations));
+    for (const auto& [goal, times] : goals_)
+      result.observations.push_back({tools::printable_line(goal), times, times > 0, true});
     name_source_lines(result.story);
     const auto is_not_synced = [](const scenarios::TimelineLine& line) {
       return line.words.find(" not synced") != std::string::npos;
@@ -345,50 +309,80 @@ class ProgramSubject final : public tools::ProtocolSubject {
   }
 
  private:
-  bool runs_executables() const { return !parts_.executables.inputs.empty(); }
+  bool runs_executables() const { return parts_.executables.exist(); }
 
-  user::Servers servers_of() const {
-    const auto& [inputs, duty, calls] = parts_.executables;
-    // After the faults, each server must answer a call that is aimed at it.  With only one node,
-    // the run's ordinary final calls have shown that already.
-    const bool asks = duty == AfterFaults::kServe && parts_.program.nodes > 1;
-    return {.count = duty == AfterFaults::kNothing ? 0 : parts_.program.nodes,
-            .calls = asks ? calls : std::vector<std::string>(),
-            .stays_up = [this](NodeId id, Instant now) {
-              const auto boot = effects_.up_since.find(id);
-              return boot != effects_.up_since.end() &&
-                     boot->second + *description_.timeout * kStayingTimeouts <= now;
-            }};
+  PlanSource plan_source() const {
+    return {parts_.program, description_, parts_.executables.plans};
+  }
+
+  // Lets the violations name a line of the test file, in place of a line of holdfast's source.
+  std::vector<properties::Violation> placed(std::vector<properties::Violation> violations) const {
+    const std::vector<testing::Check>& checks = parts_.program.checks;
+    for (properties::Violation& violation : violations) {
+      const auto check = std::ranges::find(checks, violation.property, &testing::Check::name);
+      const testing::Site site = check != checks.end() ? check->site : parts_.executables.site;
+      if (runs_executables()) violation.where = {site.file, site.line};
+    }
+    return violations;
+  }
+
+  const FirstDisks& first_disks() const {
+    if (first_disks_) return *first_disks_;
+    FirstDisks& disks = first_disks_.emplace();
+    if (!parts_.executables.has_first) return disks;
+    scenarios::RunPlan plan;
+    plan.world.nodes = description_.nodes;
+    plan.world.quorum = description_.nodes / 2 + 1;
+    plan.world.disk.directories = sim::DirectoryModel::kJournaled;
+    user::RunRecorder recorder(description_, user::Telling::kNothing);
+    DiskMaker maker(parts_.program, recorder, disks);
+    play_watched(plan, recorder, maker, {.until_violation = true});
+    disks.real_files = effects_.real_files;
+    return disks;
   }
 
   user::RunSummary play(const scenarios::RunPlan& plan,
                         user::Telling telling,
                         const scenarios::RunHooks& hooks) const override {
+    user::RunRecorder recorder(description_, telling, hooks.watcher, hooks.events);
+    ServerRun servers({parts_.program, parts_.executables, first_disks(), plan, recorder});
+    user::RunSummary summary = play_watched(plan, recorder, servers, hooks);
+    effects_.real_files.insert(first_disks().real_files.begin(), first_disks().real_files.end());
+    goals_ = servers.goals();
+    return summary;
+  }
+
+  user::RunSummary play_watched(const scenarios::RunPlan& plan,
+                                user::RunRecorder& recorder,
+                                MachineWatcher& watcher,
+                                const scenarios::RunHooks& hooks) const {
     testing::Protocol protocol = description_;
-    user::RunRecorder recorder(protocol, telling, hooks.watcher, hooks.events);
     const int processor = ::sched_getcpu();
     const OneProcessor pinned(processor);
     effects_ = {.real_files = parts_.executables.inputs};
     protocol.make = [&](testing::NodeContext& context) {
-      effects_.up_since[context.self()] = recorder.now();
-      const BootSettings settings{
+      BootSettings settings{
           .machine_key = mix(plan.world.seed, context.self().value),
           .boot_key = context.ports().random.draw(RandomStream::kBootNonce),
           .wall_offset_ns =
               (recorder.now() + parts_.program.date - context.ports().clock.now()).ns(),
-          .is_traced = telling == user::Telling::kStory || hooks.watcher != nullptr,
+          .is_traced = recorder.wants_frames() || hooks.watcher != nullptr,
           .only_launches = runs_executables()};
+      watcher.on_boot(context, settings);
       const Message boot{Message::Kind::kBoot,
                          {parts_.index, context.self().value, processor},
                          fmt::format(" {} ", fmt::join(plan.switches, " ")),
                          bytes_of(settings)};
       return std::make_unique<RemoteProcess>(
           context,
-          RemoteProcess::Options{parts_.launcher.launch(), boot, !hooks.until_violation, effects_});
+          RemoteProcess::Options{
+              parts_.launcher.launch(), boot, !hooks.until_violation, effects_, watcher});
     };
-    const user::Servers servers = servers_of();
-    user::RunSummary summary = user::play(
-        {.protocol = protocol, .has_saves = false, .servers = &servers}, plan, recorder, hooks);
+    user::RunSummary summary =
+        user::play({.protocol = protocol, .has_saves = false, .servers = &watcher.servers()},
+                   plan,
+                   recorder,
+                   hooks);
     summary.reported.merge(effects_.counts);
     return summary;
   }
@@ -398,6 +392,8 @@ class ProgramSubject final : public tools::ProtocolSubject {
   const std::uint64_t digest_of_files_;
   // The side effects of the run that was played last.
   mutable SideEffects effects_;
+  mutable std::map<std::string, std::uint64_t> goals_;
+  mutable std::optional<FirstDisks> first_disks_;
 };
 
 }  // namespace
@@ -413,7 +409,7 @@ int run_programs(int argc,
     tools::print_error("{}: {}\n", tools::simulator_name(), problem);
     return tools::kExitUsage;
   }
-  Launcher launcher([&](int socket) { run_machine_process(socket, programs); });
+  Launcher launcher([&](int socket) { run_machine_process(socket, programs, executables); });
   std::deque<testing::Protocol> protocols;
   std::deque<ProgramSubject> owned;
   std::vector<const scenarios::Subject*> subjects;

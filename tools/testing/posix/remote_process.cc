@@ -40,12 +40,17 @@ RemoteProcess::RemoteProcess(testing::NodeContext& context, const Options& optio
       channel_(options.socket),
       prints_stack_(options.prints_stack),
       effects_(options.effects),
+      watcher_(options.watcher),
       files_(context) {
   channel_.send(options.boot);
 }
 
 void RemoteProcess::on_alarm() {
   step({kTime});
+}
+
+void RemoteProcess::on_timer(const std::string& name) {
+  context_.stop("because it was " + name);
 }
 
 void RemoteProcess::on_frame(const Frame& frame) {
@@ -71,6 +76,7 @@ void RemoteProcess::on_request(std::string_view name, std::int64_t) {
 
 std::string RemoteProcess::progress_note() {
   constexpr std::size_t kStacksMax = 6;
+  if (is_halted_) return "";
   channel_.send({kInspect});
   std::vector<Message> stacks;
   std::optional<Message> reply = channel_.receive();
@@ -100,16 +106,18 @@ std::string RemoteProcess::progress_note() {
 }
 
 void RemoteProcess::step(Message input) {
+  if (is_halted_) return;
   Clock& clock = context_.ports().clock;
   input.numbers[0] = clock.now().ns();
   input.numbers[3] = files_.may_fail() ? 1 : 0;
   channel_.send(input);
   while (std::optional<Message> output = channel_.receive()) {
+    is_halted_ = !watcher_.allows(context_, *output);
+    if (is_halted_) return;
+    if (output->kind == kLine) continue;
     if (output->kind == kIdle) return clock.set_alarm(Instant::at(output->numbers[0]));
-    if (output->kind == kExit) {
-      effects_.up_since.erase(context_.self());
+    if (output->kind == kExit)
       return context_.stop(fmt::format("with exit status {}", output->numbers[0]));
-    }
     perform(std::move(*output));
   }
   throw ProcessFailure(
@@ -161,8 +169,9 @@ void RemoteProcess::submit_job(const Message& request) {
   context_.ports().disk.submit(
       request.kind == kDiskWait ? Lane::kBulk : Lane::kCommit,
       [error, job = files_.job_of(request)] { *error = job(); },
-      [this, error, ticket = request.numbers[0]] {
-        step({kDiskDone, {0, ticket, *error}});
+      [this, error, request] {
+        watcher_.on_done(context_.self(), request);
+        step({kDiskDone, {0, request.numbers[0], *error}});
       });
 }
 

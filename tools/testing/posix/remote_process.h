@@ -10,7 +10,7 @@
 #include <set>
 #include <string>
 
-#include "scenarios/subjects/protocols/protocol.h"
+#include "scenarios/subjects/protocols/callers.h"
 #include "tools/testing/posix/kernel/channel.h"
 #include "tools/testing/posix/remote_files.h"
 
@@ -29,8 +29,25 @@ struct SideEffects {
   std::set<std::string> real_files;
   // For each machine, the last notes on what its programs have printed, and how they have ended.
   std::map<NodeId, std::deque<std::string>> last_output;
-  // The time of each machine's last boot, unless its process has ended by itself since.
-  std::map<NodeId, Instant> up_since = {};
+};
+
+// Sees what the machines of a run do, before it takes effect.
+class MachineWatcher {
+ public:
+  virtual ~MachineWatcher() = default;
+
+  // Returns how the run starts, and what it demands of its servers.
+  virtual const testing::user::Servers& servers() const = 0;
+
+  // Called before a machine's process starts.
+  virtual void on_boot(testing::NodeContext& context, BootSettings& settings) = 0;
+
+  // Returns false to halt the machine before this output, for the rest of its boot.  If the watcher
+  // sets a timer in `context`, the process ends when that fires.
+  virtual bool allows(testing::NodeContext& context, const Message& output) = 0;
+
+  // Called when a request that takes time is complete, before the machine learns of it.
+  virtual void on_done(NodeId id, const Message& request) = 0;
 };
 
 // Returns the name of the request that sends a signal, such as "sigterm".
@@ -44,6 +61,7 @@ class RemoteProcess final : public testing::ProtocolProcess {
     Message boot;
     bool prints_stack = true;
     SideEffects& effects;
+    MachineWatcher& watcher;
   };
 
   RemoteProcess(testing::NodeContext& context, const Options& options);
@@ -51,6 +69,7 @@ class RemoteProcess final : public testing::ProtocolProcess {
   void start() override { on_alarm(); }
 
   void on_alarm() override;
+  void on_timer(const std::string& name) override;
   void on_frame(const Frame& frame) override;
   void on_disconnect(NodeId other) override;
   void on_call(const testing::Call& call) override;
@@ -66,7 +85,9 @@ class RemoteProcess final : public testing::ProtocolProcess {
   Channel channel_;
   const bool prints_stack_;
   SideEffects& effects_;
+  MachineWatcher& watcher_;
   RemoteFiles files_;
+  bool is_halted_ = false;
 };
 
 }  // namespace holdfast::posix

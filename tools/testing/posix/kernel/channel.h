@@ -43,6 +43,7 @@ struct Message {
     kExit,      // the status
     kCrashed,   // as kStack, with what happened
     kRefused,   // the same
+    kLine,      // a LineSource; the line
     kCounted,   // a few words for a line of the summary
     kRealFile,  // the path of a real file that was opened
     // A file is named by Attributes::number, which is valid until its kForget.
@@ -51,7 +52,7 @@ struct Message {
     // These requests take time.  Their first number is a ticket, which the simulator sends back in
     // a kDiskDone when the request is complete.
     kDiskWait,
-    kSync,           // a file, a SyncScope
+    kSync,           // a file, a SyncScope; its path
     kSyncDirectory,  // a path
     kSyncEverything,
 
@@ -94,6 +95,10 @@ struct BootSettings {
   // This is not 0 if the machine's first process is holdfast's own code, which only starts the
   // executables under test.  Its file operations are then left out of the timeline.
   std::uint64_t only_launches = 0;
+  // The machine waits for this time before it starts its program.
+  std::int64_t start_delay_ns = 0;
+  // This is not 0 if the run waits for this node to be ready.
+  std::uint64_t awaits_ready = 0;
 };
 
 template <typename Plain>

@@ -10,6 +10,8 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "tools/testing/posix/kernel/line_file.h"
+
 namespace holdfast::posix {
 namespace {
 
@@ -104,6 +106,7 @@ std::shared_ptr<Description> Descriptors::device(const char* path) {
   if (const std::shared_ptr<Description> open = find(descriptor_named_by(name)))
     return name.starts_with("/proc/") && (S_ISREG(open->type()) || S_ISDIR(open->type())) ? nullptr
                                                                                           : open;
+  if (auto lines = open_line_file(simulator_, name)) return lines;
   const bool is_random = name == "/dev/urandom" || name == "/dev/random";
   if (!is_random && name != "/dev/null" && name != "/dev/zero") return nullptr;
   auto device = std::make_shared<Device>();

@@ -29,11 +29,13 @@ void Simulator::print(std::string line) {
   if (line == printed_ && ++repeats_ > kRepeatsShown) return;
   if (line != printed_) end_repeats();
   printed_ = std::move(line);
-  if (settings_.is_traced != 0) send({Message::Kind::kNote, {}, "prints " + printed_});
+  // What an executable prints can say that it is ready or has a role, so every run needs that.
+  if (settings_.is_traced != 0 || settings_.only_launches != 0)
+    send({Message::Kind::kNote, {}, "prints " + printed_});
 }
 
 void Simulator::end_repeats() {
-  if (repeats_ > kRepeatsShown && settings_.is_traced != 0)
+  if (repeats_ > kRepeatsShown && (settings_.is_traced != 0 || settings_.only_launches != 0))
     send({Message::Kind::kNote,
           {},
           fmt::format("prints {} more times: {}", repeats_ - kRepeatsShown, printed_)});

@@ -86,6 +86,10 @@ std::string to_string(Endpoint endpoint) {
   return fmt::format("{}:{}", ::inet_ntoa({htonl(endpoint.address)}), endpoint.port);
 }
 
+bool has_data(std::string_view frame) {
+  return frame.size() > sizeof(std::uint64_t) + sizeof(Tcp::Segment);
+}
+
 std::string segment_text(std::string_view frame) {
   constexpr std::size_t kShown = 60;
   const auto segment = take_header(frame);

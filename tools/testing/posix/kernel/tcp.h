@@ -102,6 +102,9 @@ struct TcpListener {
 // Describes a frame for timelines.
 std::string segment_text(std::string_view frame);
 
+// Returns true if the segment carries bytes that a program has sent.
+bool has_data(std::string_view frame);
+
 class Tcp {
  public:
   // `timeout` is the time until the first retransmission.

@@ -137,7 +137,8 @@ void Inode::set_size(off_t new_size) {
 long Inode::sync(SyncScope scope) {
   if (const long error = write_back()) return error;
   if (!is_directory())
-    return disk_->await({Message::Kind::kSync, {0, number(), static_cast<std::int64_t>(scope)}});
+    return disk_->await(
+        {Message::Kind::kSync, {0, number(), static_cast<std::int64_t>(scope)}, path});
   return links == 0 ? 0 : disk_->await({Message::Kind::kSyncDirectory, {}, path});
 }
 
