@@ -2,6 +2,7 @@
 
 #include <array>
 #include <filesystem>
+#include <thread>
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -270,7 +271,12 @@ void ask_about_queues() {
   HOLDFAST_ASK(call(SYS_io_getevents, queue, 2, 2, done.data()));
   HOLDFAST_ASK(done[0].data * 1000 + done[0].res * 10 + done[1].res);
   HOLDFAST_ASK(call(SYS_io_cancel, queue, &reading, done.data()));
+  bool has_failed = false;
+  std::thread waiting([&] { has_failed = call(SYS_io_getevents, queue, 1, 1, done.data()) == -1; });
+  ::usleep(10'000);
   HOLDFAST_ASK(call(SYS_io_destroy, queue) + call(SYS_io_destroy, queue));
+  waiting.join();
+  HOLDFAST_ASK(has_failed);
 }
 
 }  // namespace

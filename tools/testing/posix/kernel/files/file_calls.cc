@@ -109,8 +109,10 @@ long FileCalls::answer_about_queues(const SystemCall& call) {
       return a[1];
     case SYS_io_getevents: {
       if (!done || a[1].value < 0 || a[1].value > a[2].value) return -EINVAL;
-      parts_.threads.wait([&] { return std::ssize(*done) >= a[1].value; },
+      const auto is_destroyed = [&] { return !queues_.contains({process, a[0]}); };
+      parts_.threads.wait([&] { return std::ssize(*done) >= a[1].value || is_destroyed(); },
                           parts_.threads.now() + duration_of(static_cast<timespec*>(a[4])));
+      if (is_destroyed()) return -EINVAL;
       const long count = std::min(std::ssize(*done), a[2].value);
       std::copy_n(done->begin(), count, static_cast<io_event*>(a[3]));
       done->erase(done->begin(), done->begin() + count);
