@@ -9,6 +9,7 @@
 #include "tools/testing/posix/kernel/call_names.h"
 #include "tools/testing/posix/kernel/files/copies.h"
 #include "tools/testing/posix/kernel/line_file.h"
+#include "tools/testing/posix/kernel/netlink.h"
 #include "tools/testing/posix/kernel/pipes.h"
 
 namespace holdfast::posix {
@@ -191,6 +192,8 @@ long Kernel::answer(const SystemCall& call) {
   if (result == kNotModelled) result = names_.answer(call);
   if (result == kNotModelled) result = attributes_.answer(call);
   if (result == kNotModelled) result = unix_sockets_.answer(call);
+  if (result == kNotModelled)
+    result = answer_about_netlink(call, threads_, descriptors_, simulator_.self());
   if (result == kNotModelled) result = sockets_.answer(call);
   if (result == kNotModelled) result = machine_.answer(call);
   if (result == kNotModelled) result = segments_.answer(call);

@@ -1,4 +1,5 @@
-// Questions that the runtimes of languages ask: about faults, privileges, /proc and /sys.
+// Questions that the runtimes of languages ask: about faults, privileges, /proc, /sys and
+// network interfaces.
 
 #include <array>
 #include <csignal>
@@ -6,7 +7,10 @@
 #include <fstream>
 
 #include <fcntl.h>
+#include <ifaddrs.h>
 #include <linux/capability.h>
+#include <net/if.h>
+#include <netinet/in.h>
 #include <pthread.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
@@ -154,10 +158,26 @@ void ask_about_system_files() {
   HOLDFAST_ASK(::open("/proc/self/missing", O_RDONLY));
 }
 
+// The C library asks by a netlink socket.
+void ask_about_interfaces() {
+  ifaddrs* first = nullptr;
+  HOLDFAST_ASK(::getifaddrs(&first));
+  for (const ifaddrs* each = first; each != nullptr; each = each->ifa_next) {
+    const auto* const address = reinterpret_cast<const sockaddr_in*>(each->ifa_addr);
+    if (address == nullptr || address->sin_family != AF_INET ||
+        address->sin_addr.s_addr != htonl(INADDR_LOOPBACK))
+      continue;
+    HOLDFAST_ASK(each->ifa_flags & (IFF_UP | IFF_LOOPBACK | IFF_BROADCAST));
+    HOLDFAST_ASK(reinterpret_cast<const sockaddr_in*>(each->ifa_netmask)->sin_addr.s_addr);
+    HOLDFAST_ASK(std::strcmp(each->ifa_name, "lo"));
+  }
+}
+
 }  // namespace
 
 void ask_about_runtimes() {
-  for (const auto ask : {ask_about_faults, ask_about_privileges, ask_about_system_files})
+  for (const auto ask :
+       {ask_about_faults, ask_about_privileges, ask_about_system_files, ask_about_interfaces})
     ask();
 }
 

@@ -82,6 +82,14 @@ std::string joined(std::span<const iovec> parts) {
   return bytes;
 }
 
+long store_datagram(const std::string& bytes, msghdr& message, int flags) {
+  std::size_t copied = 0;
+  for (const iovec& part : std::span(message.msg_iov, message.msg_iovlen))
+    copied += bytes.copy(static_cast<char*>(part.iov_base), part.iov_len, copied);
+  message.msg_flags = copied < bytes.size() ? MSG_TRUNC : 0;
+  return static_cast<long>((flags & MSG_TRUNC) != 0 ? bytes.size() : copied);
+}
+
 Descriptors::Descriptors(Simulator& simulator, Threads& threads, MachineCalls& machine)
     : simulator_(simulator),
       threads_(threads),

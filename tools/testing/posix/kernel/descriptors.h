@@ -147,4 +147,7 @@ class Descriptors {
 
 std::string joined(std::span<const iovec> parts);
 
+// Stores as much of a datagram as fits, sets `msg_flags`, and returns the result of recvmsg().
+long store_datagram(const std::string& bytes, msghdr& message, int flags);
+
 }  // namespace holdfast::posix

@@ -211,7 +211,7 @@ long SocketCalls::answer(const SystemCall& call) {
 long SocketCalls::create(const SystemCall& call) {
   const int family = call.arguments[0];
   const int type = call.arguments[1];
-  // Besides Unix sockets, only IPv4 is modelled.  Other families are refused, as on a Linux that
+  // The only network is IPv4.  Other families are refused, as on a Linux that
   // was built without them, or in a sandbox that forbids them.
   if (family != AF_INET) return threads_.decline(call, EAFNOSUPPORT);
   // Only TCP is modelled.  UDP gets an error instead of failing the run, because libraries try it

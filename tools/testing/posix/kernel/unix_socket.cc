@@ -150,14 +150,11 @@ long UnixSocket::receive_message(msghdr& message, int how) {
   } catch (const Threads::Interrupted&) {
     // The bytes that have come so far are the result.
   }
-  std::size_t copied = 0;
-  for (const iovec& part : parts)
-    copied += got.bytes.copy(static_cast<char*>(part.iov_base), part.iov_len, copied);
   const bool has_name = got.from.size() > sizeof(sa_family_t);
   store_address(has_name ? got.from : "", message.msg_name, &message.msg_namelen);
-  message.msg_flags = copied < got.bytes.size() ? MSG_TRUNC : 0;
+  const long result = store_datagram(got.bytes, message, how);
   store_control(got, message, how);
-  return static_cast<long>((how & MSG_TRUNC) != 0 ? got.bytes.size() : copied);
+  return result;
 }
 
 long UnixSocket::read_control(const msghdr& message, Packet& packet) const {
