@@ -91,8 +91,9 @@ long Loader::reserve(const ElfFile& file, AddressSpace& owner) {
     end = std::max(end, part.p_vaddr + part.p_memsz);
   }
   if (end == 0) return -ENOEXEC;
-  if (file.head()->e_type == ET_DYN) return memory_.map(&owner, 0, end, PROT_NONE, 0);
-  return memory_.map(&owner, begin, end - begin, PROT_NONE, MAP_FIXED_NOREPLACE) < 0 ? -ENOMEM : 0;
+  if (file.head()->e_type == ET_DYN) return memory_.map(&owner, {end, PROT_NONE});
+  return memory_.map(&owner, {end - begin, PROT_NONE, begin, MAP_FIXED_NOREPLACE}) < 0 ? -ENOMEM
+                                                                                       : 0;
 }
 
 tl::expected<Loader::Image, long> Loader::map(const std::string& path, AddressSpace& owner) {
@@ -139,7 +140,7 @@ tl::expected<Loader::Loaded, long> Loader::load(const std::string& path,
                           ? Image{.entry = program->entry}
                           : map(normal_path("/", program->interpreter), *loaded.memory);
   if (!loader) return tl::unexpected(loader.error());
-  const long bottom = memory_.map(loaded.memory.get(), 0, kStackBytes, PROT_READ | PROT_WRITE, 0);
+  const long bottom = memory_.map(loaded.memory.get(), {kStackBytes, PROT_READ | PROT_WRITE});
   if (bottom < 0) return tl::unexpected(bottom);
 
   loaded.memory->stack = {static_cast<char*>(Argument{bottom}), std::size_t{kStackBytes}};

@@ -101,7 +101,8 @@ long Memory::answer(const SystemCall& call, AddressSpace* owner) {
   const auto& a = call.arguments;
   switch (call.number) {
     case SYS_mmap:
-      return (a[3].value & MAP_ANONYMOUS) != 0 ? map(owner, a[0], a[1], a[2], a[3]) : kNotModelled;
+      if ((a[3].value & MAP_ANONYMOUS) == 0) return kNotModelled;
+      return map(owner, {a[1], a[2], a[0], a[3]});
     case SYS_mremap:
       return remap(owner, call);
     case SYS_munmap:
@@ -143,15 +144,22 @@ bool Memory::may_choose(const AddressSpace* owner, std::uintptr_t at, std::size_
   return is_within(lowest_, kFirstAddress) || is_within(kExecutablesAddress, kMemoryEnd);
 }
 
-long Memory::map(
-    AddressSpace* owner, std::uintptr_t at, std::size_t bytes, int protection, int flags) {
+long Memory::map(AddressSpace* owner, const Request& request) {
+  const std::size_t bytes = request.bytes;
+  const int flags = request.flags;
+  std::uintptr_t at = request.at;
   if (bytes == 0 || bytes > kMemoryEnd) return bytes == 0 ? -EINVAL : -ENOMEM;
   AddressSpace& space = owner != nullptr ? *owner : of_first_process_;
-  const bool is_shared_memory = (flags & MAP_SHARED) != 0 && (flags & MAP_ANONYMOUS) != 0;
-  const auto map_at = [&](std::uintptr_t address, int place) {
-    const long how =
-        (is_shared_memory ? MAP_SHARED : MAP_PRIVATE) | MAP_ANONYMOUS | MAP_NORESERVE | place;
-    return result_of(::syscall(SYS_mmap, address, bytes, long{protection}, how, -1L, 0L));
+  const int kind = ((flags & MAP_SHARED) != 0 ? MAP_SHARED : MAP_PRIVATE) | MAP_NORESERVE |
+                   (request.file < 0 ? MAP_ANONYMOUS : 0);
+  const auto map_at = [&](std::uintptr_t address, long place) {
+    return result_of(::syscall(SYS_mmap,
+                               address,
+                               bytes,
+                               long{request.protection},
+                               kind | place,
+                               long{request.file},
+                               request.offset));
   };
   const int demand = flags & (MAP_FIXED | MAP_FIXED_NOREPLACE);
   if (demand == 0) at = owner != nullptr ? at - at % kPageBytes : 0;
@@ -177,7 +185,7 @@ long Memory::remap(AddressSpace* owner, const SystemCall& call) {
   const int flags = call.arguments[3];
   if ((flags & ~MREMAP_MAYMOVE) != 0) return kNotModelled;
   if (new_bytes <= bytes) return result_of(::syscall(SYS_mremap, at, bytes, new_bytes, 0L));
-  const long to = flags == 0 ? -ENOMEM : map(owner, 0, new_bytes, PROT_NONE, 0);
+  const long to = flags == 0 ? -ENOMEM : map(owner, {new_bytes, PROT_NONE});
   if (to < 0) return to;
   return result_of(
       ::syscall(SYS_mremap, at, bytes, new_bytes, long{MREMAP_MAYMOVE | MREMAP_FIXED}, to));
@@ -186,7 +194,7 @@ long Memory::remap(AddressSpace* owner, const SystemCall& call) {
 long Memory::move_break(AddressSpace& owner, const char* to) {
   constexpr std::size_t kHeapBytes = 1 << 30;
   if (owner.heap.empty()) {
-    const Argument at{map(&owner, 0, kHeapBytes, PROT_READ | PROT_WRITE, 0)};
+    const Argument at{map(&owner, {kHeapBytes, PROT_READ | PROT_WRITE})};
     if (at.value < 0) return 0;
     owner.heap = {static_cast<char*>(at), kHeapBytes};
   }

@@ -12,6 +12,8 @@
 #include <string>
 #include <vector>
 
+#include <sys/types.h>
+
 #include "tools/testing/posix/kernel/hosts.h"
 #include "tools/testing/posix/kernel/system_call.h"
 
@@ -48,13 +50,22 @@ class AddressSpace {
 // must be in the owner's host.
 class Memory {
  public:
+  // The arguments of mmap().  `file` is a real descriptor, or -1 for zeros.
+  struct Request {
+    std::size_t bytes = 0;
+    int protection = 0;
+    std::uintptr_t at = 0;
+    int flags = 0;
+    int file = -1;
+    off_t offset = 0;
+  };
+
   Memory();
 
   // Answers the calls about anonymous memory.
   long answer(const SystemCall& call, AddressSpace* owner);
 
-  // Maps zeros, as mmap() does.
-  long map(AddressSpace* owner, std::uintptr_t at, std::size_t bytes, int protection, int flags);
+  long map(AddressSpace* owner, const Request& request);
 
   // These return an empty address space, or a copy as fork() makes it.  The memory is freed with
   // the last pointer.  If the caller is in its host then, it may find itself in the first host.

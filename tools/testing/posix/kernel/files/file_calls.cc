@@ -92,7 +92,7 @@ long FileCalls::answer_about_queues(const SystemCall& call) {
       // libaio takes the queue's id for the address of a ring buffer, and reads it.  So the id is
       // the address of a page of zeros, where libaio finds no ring and falls back to a system call.
       const long address =
-          parts_.memory.map(parts_.threads.process().memory.get(), 0, kPageBytes, PROT_READ, 0);
+          parts_.memory.map(parts_.threads.process().memory.get(), {kPageBytes, PROT_READ});
       if (address < 0) return address;
       queues_[{process, address}] = std::make_shared<Completions>();
       return store(a[1], address);

@@ -49,12 +49,8 @@ long Mappings::answer(const SystemCall& call) {
 void Mappings::note_move(std::span<char> from, std::span<char> to) {
   for (Mapping moved : within(from)) {
     moved.offset += from.data() - moved.bytes.data();
-    moved.bytes = {};
-    // The new mapping is added before the old one is forgotten, because forget() frees the pages of
-    // a file that has no mapping left.
-    const auto kept = mappings_.insert(mappings_.end(), moved);
-    forget(from);
-    kept->bytes = to;
+    moved.bytes = to;
+    replace(from, moved);
   }
 }
 
@@ -70,21 +66,21 @@ long Mappings::map(const SystemCall& call) {
   if ((flags.value & MAP_SYNC) != 0) return threads_.decline(call, EOPNOTSUPP);
   Inode& inode = *file->inode();
   if (inode.is_directory()) return -ENODEV;
-  AddressSpace* const owner = own_space();
-  const Argument address{memory_.map(owner, at, length, PROT_NONE, flags)};
-  if (address.value < 0) return address;
-  const std::span<char> range = pages_of(address, length);
-  forget(range);
   const long pages = inode.is_real() ? file->real_descriptor() : inode.pages();
   if (pages < 0) return pages;
-  const int how = (shares && !inode.is_real() ? MAP_SHARED : MAP_PRIVATE) | MAP_FIXED;
-  if (::mmap(address, length, protection, how, static_cast<int>(pages), offset) == MAP_FAILED)
-    return -errno;
+  // A real file is always mapped privately, so that nothing can change it.
+  const int how = inode.is_real() ? int{flags} & ~MAP_SHARED : int{flags};
+  const Argument address{
+      memory_.map(own_space(), {length, protection, at, how, static_cast<int>(pages), offset})};
+  if (address.value < 0) return address;
+  const std::span<char> range = pages_of(address, length);
   if (!inode.is_real()) {
     add({range, shares ? file->inode() : nullptr, file, offset});
     if (writes) inode.watch_pages();
-  } else if ((protection.value & PROT_EXEC) != 0) {
-    add_code(*owner, {range, inode.real_path, offset});
+  } else {
+    forget(range);
+    if ((protection.value & PROT_EXEC) != 0)
+      add_code(*own_space(), {range, inode.real_path, offset});
   }
   return address;
 }
@@ -124,10 +120,18 @@ void Mappings::write_back() {
     if (mapping.file) mapping.file->inode()->write_back();
 }
 
-void Mappings::add(Mapping mapping) {
-  forget(mapping.bytes);
-  mapping.owner = own_space();
-  mappings_.push_back(std::move(mapping));
+void Mappings::add(const Mapping& mapping) {
+  replace(mapping.bytes, mapping);
+}
+
+void Mappings::replace(std::span<char> range, const Mapping& mapping) {
+  // The new mapping is added before the old ones are forgotten, because forget() frees the pages of
+  // a file that has no mapping left.
+  Mapping& added = mappings_.emplace_back(mapping);
+  added.bytes = {};
+  added.owner = own_space();
+  forget(range);
+  added.bytes = mapping.bytes;
 }
 
 void Mappings::copy(const AddressSpace& from, const AddressSpace& to) {

@@ -34,7 +34,7 @@ class Mappings {
   void write_back();
 
   // Adds a mapping that the running process has made.  It replaces all others in its range.
-  void add(Mapping mapping);
+  void add(const Mapping& mapping);
 
   // Returns the running process's mappings that overlap the range.
   std::vector<Mapping> within(std::span<char> range) const;
@@ -50,6 +50,7 @@ class Mappings {
   long protect(const SystemCall& call, std::span<char> range);
   long sync(std::span<char> range, int flags);
   void note_move(std::span<char> from, std::span<char> to);
+  void replace(std::span<char> range, const Mapping& mapping);
   void forget(std::span<char> range);
   void drop_if_unmapped(const std::shared_ptr<DiskFile>& file) const;
 

@@ -70,12 +70,11 @@ long Segments::attach(int id, std::uintptr_t at, int flags) {
   if (!segment) return -EINVAL;
   const std::size_t bytes = whole_pages(segment->status.shm_segsz);
   const int place = at == 0 ? 0 : (flags & SHM_REMAP) != 0 ? MAP_FIXED : MAP_FIXED_NOREPLACE;
-  const Argument address{memory_.map(threads_.process().memory.get(), at, bytes, PROT_NONE, place)};
-  if (address.value < 0) return address.value == -EEXIST ? -EINVAL : address.value;
   const int protection = PROT_READ | ((flags & SHM_RDONLY) != 0 ? 0 : PROT_WRITE) |
                          ((flags & SHM_EXEC) != 0 ? PROT_EXEC : 0);
-  if (::mmap(address, bytes, protection, MAP_SHARED | MAP_FIXED, segment->pages, 0) == MAP_FAILED)
-    return -errno;
+  const Argument address{memory_.map(threads_.process().memory.get(),
+                                     {bytes, protection, at, MAP_SHARED | place, segment->pages})};
+  if (address.value < 0) return address.value == -EEXIST ? -EINVAL : address.value;
   mappings_.add({{static_cast<char*>(address), bytes}, segment});
   segment->status.shm_lpid = threads_.process().id;
   return address;
