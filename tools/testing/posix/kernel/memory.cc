@@ -150,7 +150,13 @@ long Memory::map(AddressSpace* owner, const Request& request) {
   std::uintptr_t at = request.at;
   if (bytes == 0 || bytes > kMemoryEnd) return bytes == 0 ? -EINVAL : -ENOMEM;
   AddressSpace& space = owner != nullptr ? *owner : of_first_process_;
-  const int kind = ((flags & MAP_SHARED) != 0 ? MAP_SHARED : MAP_PRIVATE) | MAP_NORESERVE |
+  // The dynamic loader writes to most pages of a library's data.  To copy them all at once is much
+  // faster than a page fault for each.
+  constexpr std::size_t kCopiedBytesMax = 1 << 20;
+  const bool is_library_data = request.file >= 0 && (flags & MAP_FIXED) != 0 &&
+                               (request.protection & PROT_WRITE) != 0 && bytes <= kCopiedBytesMax;
+  const int kind = (is_library_data ? MAP_POPULATE : 0) |
+                   ((flags & MAP_SHARED) != 0 ? MAP_SHARED : MAP_PRIVATE) | MAP_NORESERVE |
                    (request.file < 0 ? MAP_ANONYMOUS : 0);
   const auto map_at = [&](std::uintptr_t address, long place) {
     return result_of(::syscall(SYS_mmap,
