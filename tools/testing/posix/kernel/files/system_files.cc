@@ -69,7 +69,9 @@ std::string maps_of(const AddressSpace& memory) {
 
 }  // namespace
 
-void SystemFiles::add_machine(Files& files) const {
+const SystemFiles::Files& SystemFiles::of_machine() const {
+  Files& files = of_machine_;
+  if (!files.empty()) return files;
   for (const auto& [path, text] : kConstantFiles)
     files[path] = {text};
   for (const int processor : {0, 1}) {
@@ -87,7 +89,7 @@ void SystemFiles::add_machine(Files& files) const {
       fmt::format("{:08x}-0000-4000-8000-0000{:08x}\n", boot >> 32, boot & UINT32_MAX)};
   files["/proc/sys/kernel/hostname"] = {fmt::format("node{}\n", int{simulator_.self().value})};
   files["/proc/mounts"] = {"self/mounts", kLinkMode};
-  files["/proc/self"] = {std::to_string(threads_.process().id), kLinkMode};
+  return files;
 }
 
 void SystemFiles::add_process(Files& files, const Process& process) const {
@@ -108,12 +110,14 @@ void SystemFiles::add_process(Files& files, const Process& process) const {
   // Each process seems to have 64 MiB, all of it resident.
   files[folder + "statm"] = {"16384 16384 0 0 0 0 0\n"};
   files[folder + "stat"] = {
-      fmt::format("{0} ({1}) R {2} {0} {0} 0 -1 0 0 0 0 0 0 0 0 0 20 0 {3} 0 0 67108864 16384 "
+      fmt::format("{0} ({1}) R {2} {4} {5} 0 -1 0 0 0 0 0 0 0 0 0 20 0 {3} 0 0 67108864 16384 "
                   "0 0 0 0 0 0 0 0 0 0 0 0 0 17 0 0 0 0 0 0 0 0 0 0 0 0 0 0\n",
                   process.id,
                   name,
                   parent,
-                  threads)};
+                  threads,
+                  process.group,
+                  process.session)};
   files[folder + "status"] = {fmt::format(
       "Name:\t{1}\nState:\tR (running)\nTgid:\t{0}\nPid:\t{0}\nPPid:\t{2}\nTracerPid:\t0\n"
       "Uid:\t{4}\t{4}\t{4}\t{4}\nGid:\t{4}\t{4}\t{4}\t{4}\nVmSize:\t   65536 kB\n"
@@ -135,8 +139,8 @@ void SystemFiles::add_process(Files& files, const Process& process) const {
 std::shared_ptr<Inode> SystemFiles::look_up(const std::string& path) const {
   const std::string folder = path + '/';
   if (!folder.starts_with("/proc/") && !folder.starts_with("/sys/")) return nullptr;
-  Files files;
-  add_machine(files);
+  Files files{{"/proc/self", {std::to_string(threads_.process().id), kLinkMode}}};
+  if (const auto found = of_machine().find(path); found != of_machine().end()) files.insert(*found);
   for (const std::shared_ptr<Process>& process : threads_.processes()) {
     const std::string own = fmt::format("/proc/{}", process->id);
     if (process->is_first()) continue;
@@ -144,9 +148,12 @@ std::shared_ptr<Inode> SystemFiles::look_up(const std::string& path) const {
     if (folder.starts_with(own + '/')) add_process(files, *process);
   }
   std::set<std::string> names;
-  for (const auto& [each, unused] : files)
-    if (each.starts_with(folder))
-      names.insert(each.substr(folder.size(), each.find('/', folder.size()) - folder.size()));
+  for (const Files* const all : {&of_machine(), &std::as_const(files)}) {
+    for (auto at = all->lower_bound(folder); at != all->end() && at->first.starts_with(folder);
+         ++at)
+      names.insert(
+          at->first.substr(folder.size(), at->first.find('/', folder.size()) - folder.size()));
+  }
   if (!names.empty()) files.try_emplace(path, File{"", S_IFDIR | 0555});
   if (!files.contains(path)) return nullptr;
   const auto inode = std::make_shared<Inode>(nullptr, path);

@@ -28,12 +28,14 @@ class SystemFiles {
 
   using Files = std::map<std::string, File>;
 
-  void add_machine(Files& files) const;
+  const Files& of_machine() const;
   void add_process(Files& files, const Process& process) const;
 
   Simulator& simulator_;
   Threads& threads_;
   RealFiles& real_files_;
+  // These never change.  They are made only once, because some servers read /proc all the time.
+  mutable Files of_machine_;
 };
 
 }  // namespace holdfast::posix
