@@ -202,7 +202,7 @@ long Descriptors::transfer_many(const SystemCall& call) {
 }
 
 int Descriptors::lowest_free(int least) const {
-  while (find(least))
+  while (least < std::ssize(table()) && table()[static_cast<std::size_t>(least)].description)
     ++least;
   return static_cast<rlim_t>(least) < machine_.limit_of(RLIMIT_NOFILE).rlim_cur ? least : -EMFILE;
 }
