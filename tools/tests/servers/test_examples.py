@@ -1,6 +1,7 @@
 """The servers that the manual names run, and lose what it says."""
 
 import json
+import pathlib
 import re
 import subprocess
 
@@ -59,5 +60,36 @@ def test_nats_works_without_faults(simulator):
 @pytest.mark.usefixtures("examples")
 def test_nats_loses_writes(simulator):
     failures = failures_of_two_equal_runs(simulator, "nats.toml", 30)
+    assert any(each["property"] == "nothing_lost"
+               for failure in failures for each in failure["violations"])
+
+
+@pytest.mark.usefixtures("examples")
+def test_redis_rewrites_its_log(simulator):
+    file = simulator.folder / "redis.toml"
+    file.write_text(file.read_text().replace("everysec", "always") + """
+        [calls.rewrite]
+        run = ["redis-cli", "-e", "-h", "{node}", "bgrewriteaof"]""")
+    told = simulator("exec", file, "replay", 1, "--trace").stdout
+    assert "Background AOF rewrite finished successfully" in told
+
+
+@pytest.mark.night("servers")
+@pytest.mark.usefixtures("examples")
+def test_postgres_loses_commits_only_without_fsync(simulator):
+    file = simulator.folder / "postgres.toml"
+    text = file.read_text()
+    # The package would start a server, so ./dev only unpacks it, unless it is installed already.
+    for root in (pathlib.Path("/"), ROOT / "build/unpacked"):
+        for server in root.glob("usr/lib/postgresql/*/bin/postgres"):
+            text = file.read_text().replace("/usr/lib/postgresql/15/bin", str(server.parent))
+            text = f'show = ["{root}/usr"]\n{text}' if root.name else text
+    file.write_text(text)
+    # PostgreSQL 15 never finishes a shutdown that begins while it recovers from a child's crash.
+    for failure in failures_of_two_equal_runs(simulator, file, 20):
+        told = simulator("exec", file, "replay", failure["file"], "--trace", exit_code=11).stdout
+        assert re.search("reinitializing.*received smart shutdown", told, re.DOTALL), failure
+    file.write_text(text.replace("-h '*'", "-h '*' -c fsync=off"))
+    failures = failures_of_two_equal_runs(simulator, file, 20)
     assert any(each["property"] == "nothing_lost"
                for failure in failures for each in failure["violations"])
