@@ -50,6 +50,15 @@ def test_etcd_fails_only_by_its_known_bug(simulator, seeds):
         assert "cannot open database at /data/member/snap/db" in told.stdout, failure
 
 
+@pytest.mark.night("servers")
+@pytest.mark.usefixtures("examples")
+def test_zookeeper_elects_and_serves(simulator):
+    assert failures_of_two_equal_runs(simulator, "zookeeper.toml", 1) == []
+    told = simulator("exec", "zookeeper.toml", "run", "--seed=1", "--seeds=1", "--no-double-runs")
+    assert re.search(r"reported leader +[1-9]", told.stdout)
+    assert re.search(r"call put +[1-9]\d* ok", told.stdout)
+
+
 @pytest.mark.usefixtures("examples")
 def test_nats_works_without_faults(simulator):
     told = simulator("exec", "nats.toml", "replay", 1, "--sim-time", "1ms", "--trace").stdout
