@@ -99,7 +99,7 @@ JOBS = (
                 "./dev build fast holdfast-run"),
         triggers=("CMakePresets.json", "tools/cmake/HoldfastLayer.cmake",
                   "tools/night/same_seeds.py")),
-    Job("servers", "the shipped programs, etcd, NATS and PostgreSQL under holdfast-sim exec",
+    Job("servers", "the shipped programs, etcd, NATS, PostgreSQL and ZooKeeper under exec",
         ("./dev test --night servers",),
         triggers=("tools/testing/exec/*", "tools/testing/posix/*", "tools/tests/servers/*",
                   "tools/examples/servers/*")),
