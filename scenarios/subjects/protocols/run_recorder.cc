@@ -87,8 +87,9 @@ scenarios::EventText event_text(const sim::TraceEvent& event) {
   const std::string name(event.bytes.substr(0, event.bytes.find(' ')));
   const std::string_view rest = event.bytes.substr(std::min(name.size() + 1, event.bytes.size()));
   const LineKind kind = line_kind_of(event.kind, name);
-  if (event.kind == kUserNote)
-    return {printable(name), printable(rest, 2 * kBytesShown), false, kind};
+  // A trace shows enough of what a program receives and prints to follow its protocol.
+  const std::size_t most = (name == "recv" || kind == LineKind::kOutput ? 50 : 2) * kBytesShown;
+  if (event.kind == kUserNote) return {printable(name), printable(rest, most), false, kind};
   if (event.kind != kSaid) return {name, printable(rest), false, kind};
   const std::uint64_t call = name == "called" || name == "answered" ? call_number_in(rest) : 0;
   if (call == 0) return {name, std::string(rest), true, kind};

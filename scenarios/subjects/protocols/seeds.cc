@@ -21,8 +21,10 @@ namespace {
 using scenarios::RunPlan;
 
 constexpr std::uint64_t kEventsMax = 2'000'000;
-// After this many events, a run asks whether it has been interrupted.
+// After this many events, a run asks whether it has been interrupted.  The events of programs take
+// far longer than those of protocols.
 constexpr std::uint64_t kEventsPerLook = 20'000;
+constexpr std::uint64_t kProgramEventsPerLook = 200;
 
 constexpr const char* kFolder = "/station";
 constexpr const char* kFile = "/station/saved";
@@ -344,9 +346,10 @@ class Run final : private sim::NodeFactory {
 
   void run_until(const std::function<bool()>& done) {
     const std::uint64_t last = hooks_.until_event != 0 ? hooks_.until_event : kEventsMax;
+    const std::uint64_t look = variant_.servers != nullptr ? kProgramEventsPerLook : kEventsPerLook;
     sim::TimeWatch time_watch;
     while (!done() && world_.events() < last && !(hooks_.interrupted && hooks_.interrupted())) {
-      world_.run_until(done, std::min(kEventsPerLook, last - world_.events()));
+      world_.run_until(done, std::min(look, last - world_.events()));
       time_watch.look(world_);
     }
     const std::string text = time_watch.standstill();

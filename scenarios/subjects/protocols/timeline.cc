@@ -93,8 +93,11 @@ bool begins(const StoryLine& earlier, const StoryLine& later) {
 class Selection {
  public:
   explicit Selection(const RunSummary& summary) : story_(summary.story) {
-    for (const StoryLine& line : story_)
-      rows_.push_back({.topic = topic_of(line)});
+    for (const StoryLine& told : story_) {
+      Row& row = rows_.emplace_back(Row{.topic = topic_of(told), .mark = told.line.mark});
+      // The story itself can mark lines as causes.
+      if (row.mark == LineMark::kCause) row.cost = 1;
+    }
     mark_named(*summary.violation);
     fold_repetitions();
     rate(rows_.begin(), rows_.end());

@@ -116,9 +116,16 @@ std::size_t count_lines(const std::string& text) {
 
 // Returns true for a change that a crash undid, a short write, or an injected error of the disk.
 bool shows_damage(const TimelineLine& line) {
-  return line.kind == LineKind::kUnsynced || line.name == "writes" ||
+  return line.kind == LineKind::kUnsynced ||
+         (line.name == "writes" && line.kind != LineKind::kRoutine) ||
          line.words.find(": EIO") != std::string::npos ||
          line.words.find(": ENOSPC") != std::string::npos;
+}
+
+bool is_causing_fault(const TimelineLine& line) {
+  return line.mark == LineMark::kCause &&
+         (line.kind == LineKind::kFault || line.kind == LineKind::kCrash ||
+          line.kind == LineKind::kUnsynced);
 }
 
 // Returns true if the line shows a finished upgrade or a restore from a backup.  Both affect all
@@ -129,8 +136,9 @@ bool sets_state(const TimelineLine& line) {
 }
 
 // Shortens the list of events of a user's protocol to `lines_max` lines.  It keeps the lines that
-// are near those marked '*' (the failure), or between a marked call and its answer.  Disk damage
-// and upgrades are preferred most, then crashes, and routine lines (frames, timers, saves) least.
+// are near those marked '*' (the failure), or between a marked call and its answer.  Faults that
+// are marked as causes come first, then disk damage and upgrades, then crashes, and routine lines
+// (frames, timers, saves) least.
 Timeline lines_near_marks(const Timeline& timeline, std::size_t lines_max) {
   const std::vector<TimelineLine>& lines = timeline.lines;
   const auto cost = [&](std::size_t at) {
@@ -146,14 +154,14 @@ Timeline lines_near_marks(const Timeline& timeline, std::size_t lines_max) {
     if (shows_damage(line) || sets_state(line)) return (distance + 3) / 4;
     if (line.kind == LineKind::kCrash) return distance;
     const bool is_frame_or_save = line.kind == LineKind::kFrame || line.name.starts_with("save");
-    const bool is_routine = line.name == "alarm" || line.name == "timer" ||
-                            line.name == "receives" ||
-                            (is_frame_or_save && line.mark != LineMark::kCause);
+    const bool is_routine = is_frame_or_save
+                                ? line.mark != LineMark::kCause
+                                : line.kind == LineKind::kRoutine && line.name != "disconnected";
     return distance * (is_routine ? 40 : open_calls > 0 ? 1 : 4);
   };
   std::vector<std::size_t> costs(lines.size());
   for (std::size_t i = 0; i < lines.size(); ++i)
-    costs[i] = cost(i);
+    costs[i] = is_causing_fault(lines[i]) ? 1 : 2 * cost(i);
   return shortened(timeline, costs, lines_max);
 }
 

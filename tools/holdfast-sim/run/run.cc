@@ -410,6 +410,11 @@ class Session {
     print_text("{}", left_out_text(*choice.subject, name_of(choice.profile)));
     if (shortfall.exit_code == kExitPassed) print_text("{}", bulleted(shortfall.lines, ""));
     print_text("{}", summary_text(totals, command_.detail));
+    // After a failure the short summary is one line.  But a test of a program is often wrong
+    // itself, and the counts of its calls show that.
+    if (choice.subject->kind() == scenarios::Subject::Kind::kProgram &&
+        command_.detail == Detail::kShort && totals.failed > totals.quarantined)
+      print_text("{}", to_text(call_rows(totals)));
     if (shortfall.exit_code != kExitPassed) print_text("{}", bulleted(shortfall.lines, ""));
     if (campaign_.features != nullptr && command_.detail == Detail::kWhole)
       print_text("{}", features_.counts_text());

@@ -479,7 +479,6 @@ class TestReader final : public real::ConfigReader {
   void read_roles() {
     // The table has lost the order of the file, but faults aim most often at the first role.
     std::map<toml::source_position, std::pair<std::string, std::string>> in_order;
-    enter("");
     for_each_text("roles", [&](const std::string& name, const std::string& text) {
       in_order[root()["roles"][name].node()->source().begin] = {name, filled(text, {})};
       return problem_of_text(text);
@@ -491,7 +490,6 @@ class TestReader final : public real::ConfigReader {
   }
 
   void read_client() {
-    enter("");
     const toml::table* const client = table("client", Need::kOptional);
     if (client == nullptr) return;
     enter("client");
@@ -521,7 +519,6 @@ class TestReader final : public real::ConfigReader {
   }
 
   void read_calls() {
-    enter("");
     const toml::table* const calls = table("calls", Need::kRequired);
     if (calls == nullptr) return;
     for (const auto& [key, node] : *calls) {

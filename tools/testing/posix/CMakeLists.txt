@@ -3,7 +3,8 @@
 holdfast_layer(posix
   HEADERS durability.h kernel.h launcher.h left_out.h loader.h machine_process.h process_calls.h program.h
     program_subject.h remote_files.h remote_process.h
-    executables.h first_disks.h program_plans.h server_run.h strikes.h kernel/line_file.h kernel/line_source.h
+    executables.h first_disks.h program_plans.h program_story.h server_run.h strikes.h
+    kernel/line_file.h kernel/line_source.h
     kernel/call_names.h kernel/channel.h kernel/descriptors.h kernel/elf_file.h
     kernel/machine_calls.h kernel/memory.h kernel/pipes.h kernel/polling.h kernel/process.h kernel/signals.h
     kernel/simulator.h kernel/socket_calls.h kernel/spin_watch.h kernel/system_call.h kernel/tcp.h kernel/threads.h
@@ -23,6 +24,6 @@ holdfast_layer(posix
     kernel/files/real_files.cc kernel/files/system_files.cc
     kernel/netlink.cc kernel/socket_options.cc kernel/unix_socket.cc kernel/unix_socket_calls.cc
     kernel/hosts.cc kernel/shared_heap.cc kernel/files/memory_folder.cc kernel/files/segments.cc
-    first_disks.cc program_plans.cc server_run.cc strikes.cc kernel/line_file.cc
+    first_disks.cc program_plans.cc program_story.cc server_run.cc strikes.cc kernel/line_file.cc
   DEPS sim_own
   LIBS Boost::context fmt::fmt)

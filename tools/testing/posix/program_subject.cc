@@ -29,6 +29,7 @@
 #include "tools/testing/posix/launcher.h"
 #include "tools/testing/posix/machine_process.h"
 #include "tools/testing/posix/program_plans.h"
+#include "tools/testing/posix/program_story.h"
 #include "tools/testing/posix/server_run.h"
 #include "tools/testing/runner/protocol_subject.h"
 #include "tools/testing/runner/stack.h"
@@ -349,6 +350,7 @@ class ProgramSubject final : public tools::ProtocolSubject {
     user::RunSummary summary = play_watched(plan, recorder, servers, hooks);
     effects_.real_files.insert(first_disks().real_files.begin(), first_disks().real_files.end());
     goals_ = servers.goals();
+    if (runs_executables() && summary.violation) bring_out_causes(summary);
     return summary;
   }
 

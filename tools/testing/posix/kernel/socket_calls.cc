@@ -40,7 +40,7 @@ struct SocketCalls::Socket final : Description, std::enable_shared_from_this<Soc
       return c.is_broken ? -take_error() : -EAGAIN;
     }
     const std::size_t got = c.incoming.copy(to.data(), to.size());
-    threads.note("recv {}", testing::in_quotes({to.data(), std::min<std::size_t>(got, 60)}));
+    threads.note("recv {}", testing::in_quotes({to.data(), std::min<std::size_t>(got, 1024)}));
     c.incoming.erase(0, got);
     tcp.update(c);
     return static_cast<long>(got);
