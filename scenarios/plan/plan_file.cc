@@ -135,7 +135,9 @@ tl::expected<const Subject*, std::string> subject_in(const sim::Plan& file, Subj
 
 // Release 0.2.0 wrote a request to a user's protocol as "NAME at=1s node=1".
 std::string as_call(const std::string& operation) {
-  return operation.find("call=") == std::string::npos ? "ask call=" + operation : operation;
+  const bool is_new =
+      operation.find("call=") != std::string::npos || operation.starts_with("strike ");
+  return is_new ? operation : "ask call=" + operation;
 }
 
 // Reads the `scenario` lines of a plan file, one at a time.

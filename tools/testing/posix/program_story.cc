@@ -77,8 +77,9 @@ void mark_loss(Story& story, std::size_t at) {
   mark_last([&](const StoryLine& each) { return is_undone_by(each.line, loss); });
   mark_last([](const StoryLine& each) {
     const auto* fault = std::get_if<StoryLine::FaultAt>(&each.detail);
-    return each.line.kind == LineKind::kFault &&
-           info(fault->fault.kind).fault_class == sim::FaultClass::kCrashes;
+    return each.line.name == "struck" ||
+           (each.line.kind == LineKind::kFault &&
+            info(fault->fault.kind).fault_class == sim::FaultClass::kCrashes);
   });
 }
 

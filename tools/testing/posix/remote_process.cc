@@ -49,10 +49,6 @@ void RemoteProcess::on_alarm() {
   step({kTime});
 }
 
-void RemoteProcess::on_timer(const std::string& name) {
-  context_.stop("because it was " + name);
-}
-
 void RemoteProcess::on_frame(const Frame& frame) {
   step({kFrame, {}, *frame});
 }

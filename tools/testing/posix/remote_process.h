@@ -42,8 +42,7 @@ class MachineWatcher {
   // Called before a machine's process starts.
   virtual void on_boot(testing::NodeContext& context, BootSettings& settings) = 0;
 
-  // Returns false to halt the machine before this output, for the rest of its boot.  If the watcher
-  // sets a timer in `context`, the process ends when that fires.
+  // Returns false to halt the machine before this output, for the rest of its boot.
   virtual bool allows(testing::NodeContext& context, const Message& output) = 0;
 
   // Called when a request that takes time is complete, before the machine learns of it.
@@ -69,7 +68,6 @@ class RemoteProcess final : public testing::ProtocolProcess {
   void start() override { on_alarm(); }
 
   void on_alarm() override;
-  void on_timer(const std::string& name) override;
   void on_frame(const Frame& frame) override;
   void on_disconnect(NodeId other) override;
   void on_call(const testing::Call& call) override;

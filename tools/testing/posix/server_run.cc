@@ -26,7 +26,7 @@ Duration delay_after(int ends, Duration timeout) {
 
 ServerRun::ServerRun(const Parts& parts)
     : parts_(parts),
-      strikes_(parts.program, parts.plan.world) {
+      strikes_(parts.program, parts.plan.world.seed) {
   const Executables& executables = parts.executables;
   if (executables.make_reader) reader_ = executables.make_reader(*this);
   if (executables.after_faults != AfterFaults::kNothing) servers_.count = parts.program.nodes;
@@ -119,19 +119,25 @@ bool ServerRun::allows(testing::NodeContext& context, const Message& output) {
     on_printed(context, std::string_view(output.text).substr(kPrints.size()));
   if (output.kind == kExit) on_exit(static_cast<int>(output.numbers[0]));
   if (!healed_at_ || now() >= *healed_at_) return true;
-  std::optional<Strikes::Hit> hit = strikes_.before(writer_, output);
-  if (hit) strike(context, std::move(*hit));
+  const std::optional<Strikes::Hit> hit = strikes_.before(writer_, output);
+  if (hit) strike(context, *hit);
   return !hit;
 }
 
-void ServerRun::strike(testing::NodeContext& context, Strikes::Hit hit) {
+void ServerRun::strike(testing::NodeContext& context, const Strikes::Hit& hit) {
   context.note("struck " + hit.place);
-  for (sim::Fault& crash : hit.crashes)
-    crash.at = now() - Instant();
-  stage_->world.schedule(hit.crashes);
-  // The world skips a crash if too many nodes are down.  A halted process cannot go on, so this
-  // timer then ends it.
-  context.set_timer("struck", Duration::microseconds(1));
+  // A machine cannot crash within its own step.  It is halted until then.
+  sim::World& world = stage_->world;
+  for (NodeId id{1}; id.value <= parts_.program.nodes; ++id.value) {
+    if (id != context.self() && !hit.hits_all_nodes) continue;
+    world.at(now(), [&world, id, hit] {
+      if (!world.up(id)) return;
+      world.crash(id, hit.crash);
+      world.at(world.now() + hit.down_time, [&world, id] {
+        if (!world.up(id)) world.boot(id);
+      });
+    });
+  }
 }
 
 void ServerRun::on_printed(testing::NodeContext& context, std::string_view line) {

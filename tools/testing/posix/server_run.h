@@ -69,7 +69,7 @@ class ServerRun final : public MachineWatcher, private Findings {
   void on_printed(testing::NodeContext& context, std::string_view line);
   void on_line(LineSource source, std::string_view line);
   void on_exit(int status);
-  void strike(testing::NodeContext& context, Strikes::Hit hit);
+  void strike(testing::NodeContext& context, const Strikes::Hit& hit);
   void fail_to_serve(const std::string& text);
 
   Instant now() const { return stage_->world.now(); }

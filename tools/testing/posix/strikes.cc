@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include <fmt/format.h>
-
 #include "sim/plan/keyed_random.h"
 
 #include "tools/testing/posix/kernel/tcp.h"
@@ -14,31 +12,21 @@ namespace {
 
 enum class Blow : std::uint8_t { kPower, kKill, kPowerOfAll };
 
-int experiment(const char* name, int usual) {
-  const char* const text = std::getenv(name);
-  return text == nullptr ? usual : std::atoi(text);
+constexpr std::uint32_t kBlowFactor = 10;
+constexpr int kStrikesMax = 16;
+
+bool is_allowed(sim::FaultKind kind, const testing::Program& program) {
+  return std::ranges::count(program.without, kind) == 0;
 }
 
-// A strike's `arg` is 10 times its Blow, plus its share.
-constexpr std::uint32_t kBlows = 3;
-const std::uint32_t kShares = static_cast<std::uint32_t>(experiment("HF_SHARES", 4));
-constexpr int kStrikesMax = 8;
-
-// Returns the kinds of faults that the test allows for this blow.  The first is repeated, because
-// it loses the most.
-std::vector<sim::FaultKind> kinds_for(Blow blow, const testing::Program& program) {
-  using enum sim::FaultKind;
-  std::vector kinds{kCrashLost, kCrashLost, kCrashLost, kCrashPrefix, kCrashTorn, kCrashSectors};
-  if (blow == Blow::kKill) kinds = {kRestart};
-  for (const sim::FaultKind kind : program.without)
-    std::erase(kinds, kind);
-  return kinds;
-}
-
-// Digits are left out, so that all files of a series, such as log.1 and log.2, are one place.
-std::uint64_t hash_of_place(std::string place) {
-  std::erase_if(place, [](char c) { return c >= '0' && c <= '9'; });
-  return hash_bytes(place);
+// Returns what a loss of power may do to unsynced data in this test.  Losing all is the likeliest.
+std::vector<sim::UnsyncedData> losses_of(const testing::Program& program) {
+  using Data = sim::UnsyncedData;
+  std::vector<Data> losses;
+  if (is_allowed(sim::FaultKind::kCrashLost, program)) losses.assign(4, Data::kLost);
+  if (is_allowed(sim::FaultKind::kCrashTorn, program)) losses.push_back(Data::kTorn);
+  if (is_allowed(sim::FaultKind::kCrashSectors, program)) losses.push_back(Data::kSectors);
+  return losses;
 }
 
 bool is_sync(const Message& message) {
@@ -54,23 +42,25 @@ bool changes_disk(const Message& output) {
 }  // namespace
 
 void add_strikes(scenarios::RunPlan& plan, const testing::Program& program) {
-  const int mode = experiment("HF_AIM", 1);
-  if (mode == 0 || (mode == 1 && plan.world.seed % 2 == 0)) return;
-  std::vector<std::uint32_t> blows;
-  for (std::uint32_t blow = 0; blow < (program.nodes == 1 ? kBlows - 1 : kBlows); ++blow)
-    if (!kinds_for(static_cast<Blow>(blow), program).empty()) blows.push_back(blow);
-  if (blows.empty()) return;
+  std::vector<Blow> blows;
+  if (!losses_of(program).empty()) blows = {Blow::kPower, Blow::kPower, Blow::kPowerOfAll};
+  if (is_allowed(sim::FaultKind::kRestart, program)) blows.push_back(Blow::kKill);
+  if (blows.empty() || plan.world.seed % 2 == 0) return;
+  std::erase_if(plan.faults, [&](const sim::Fault& fault) {
+    const NodeId* const target = std::get_if<NodeId>(&fault.target);
+    return sim::info(fault.kind).fault_class == sim::FaultClass::kCrashes &&
+           (target == nullptr || target->value <= program.nodes);
+  });
   const sim::KeyedRandom random = sim::KeyedRandom(plan.world.seed).at("strikes");
-  const std::uint64_t turn = mode == 1 ? plan.world.seed / 2 : plan.world.seed;
   for (auto left = sim::below(random.draw(), kStrikesMax) + 1; left > 0; --left) {
     const sim::KeyedRandom key = random.at(left);
-    const auto share =
-        static_cast<std::uint32_t>((turn + left * experiment("HF_MIX", 0)) % kShares);
+    const auto blow = static_cast<std::uint32_t>(blows[sim::below(key.draw(2), blows.size())]);
     plan.operations.push_back(
         {.at = sim::uniform(key.draw(0), Duration(), plan.world.length),
          .node = {static_cast<std::uint8_t>(sim::uniform(key.draw(1), 1, program.nodes))},
          .kind = scenarios::OperationKind::kStrike,
-         .arg = blows[(turn / kShares + left) % blows.size()] * 10 + share + 1});
+         .arg =
+             blow * kBlowFactor + static_cast<std::uint32_t>(sim::log_uniform(key.draw(3), 1, 7))});
   }
   std::ranges::stable_sort(plan.operations, {}, &scenarios::Operation::at);
 }
@@ -80,7 +70,11 @@ void Strikes::on_boot(NodeId id) {
 }
 
 void Strikes::on_done(NodeId id, const Message& request) {
-  if (is_sync(request)) nodes_[id].passed = "after the sync of " + request.text;
+  Node& node = nodes_[id];
+  if (request.kind == Message::Kind::kSyncEverything) node.unsynced.clear();
+  if (!is_sync(request)) return;
+  node.unsynced.erase(request.numbers[1]);
+  node.passed = "after the sync of " + request.text;
 }
 
 std::optional<Strikes::Hit> Strikes::before(NodeId id, const Message& output) {
@@ -88,57 +82,53 @@ std::optional<Strikes::Hit> Strikes::before(NodeId id, const Message& output) {
   const bool sends = output.kind == kSend && has_data(output.text);
   if (!sends && !changes_disk(output) && output.kind != kIdle) return std::nullopt;
   Node& node = nodes_[id];
-  constexpr const char* kMessage = "a message";
-  // Messages in a row count as one, because an answer can take several segments.
-  if (sends && node.last == kMessage && node.passed.find(", which") != std::string::npos)
-    return std::nullopt;
-  if (auto hit = reach(id, std::exchange(node.passed, ""))) return hit;
-  if (output.kind == kIdle) return std::nullopt;
-  const char* const earlier = std::exchange(node.last,
-                                            sends                    ? kMessage
-                                            : is_sync(output)        ? "a sync"
-                                            : output.kind == kRename ? "a rename"
-                                                                     : "a write");
-  if (node.armed.empty()) return std::nullopt;
-  if (sends) {
-    const bool is_answer = output.numbers[0] > program_.nodes;
-    node.passed = fmt::format("after {}, which has followed {}",
-                              is_answer ? "an answer to a client" : "a message to another node",
-                              earlier);
-  } else if (output.kind == kRename) {
-    node.passed = "after the rename to " + output.data;
-    return reach(id, "before the rename to " + output.data);
+  if (std::exchange(node.is_sending, sends) && sends) return std::nullopt;
+  if (auto hit = reach(node, std::exchange(node.passed, ""))) return hit;
+  if (output.kind == kWrite || output.kind == kResize) node.unsynced.insert(output.numbers[0]);
+  if (sends && !node.unsynced.empty()) {
+    node.passed = output.numbers[0] > program_.nodes
+                      ? "after an answer to a client, with changes that are not synced"
+                      : "after a message to another node, with changes that are not synced";
   }
-  return is_sync(output) ? reach(id, "before the sync of " + output.text) : std::nullopt;
+  if (is_sync(output)) return reach(node, "before the sync of " + output.text);
+  if (output.kind != kRename) return std::nullopt;
+  node.unsynced.insert(0);
+  node.passed = "after the rename to " + output.data;
+  return reach(node, "before the rename to " + output.data);
 }
 
-std::optional<Strikes::Hit> Strikes::reach(NodeId id, const std::string& place) {
-  std::vector<std::uint32_t>& armed = nodes_[id].armed;
-  if (place.empty() || armed.empty()) return std::nullopt;
-  const std::uint64_t share = (experiment("HF_COIN", 0) != 0 ? mix(world_.seed, ++nodes_[id].count)
-                                                             : hash_of_place(place)) %
-                              kShares;
-  const auto due = std::ranges::find_if(
-      armed, [&](std::uint32_t arg) { return (arg - 1) % 10 % kShares == share; });
-  if (due == armed.end()) return std::nullopt;
-  Hit hit{place, crashes_of(id, *due)};
-  armed.erase(due);
-  return hit.crashes.empty() ? std::nullopt : std::optional(std::move(hit));
+std::optional<Strikes::Hit> Strikes::reach(Node& node, const std::string& place) const {
+  if (place.empty() || node.armed.empty()) return std::nullopt;
+  // Digits are left out, so that all files of a series, such as log.1 and log.2, are one place.
+  std::string name = place;
+  std::erase_if(name, [](char c) { return c >= '0' && c <= '9'; });
+  for (auto each = node.armed.begin(); each != node.armed.end(); ++each) {
+    each->places.insert(name);
+    const std::uint32_t arg = each->arg;
+    if (each->places.size() < arg % kBlowFactor) continue;
+    node.armed.erase(each);
+    return hit_of(arg, place);
+  }
+  return std::nullopt;
 }
 
-std::vector<sim::Fault> Strikes::crashes_of(NodeId id, std::uint32_t arg) const {
-  const auto blow = static_cast<Blow>(arg / 10 % kBlows);
-  const std::vector<sim::FaultKind> kinds = kinds_for(blow, program_);
-  const sim::KeyedRandom key = sim::KeyedRandom(world_.seed).at("strike").at(arg).at(id.value);
-  std::vector<sim::Fault> crashes;
-  for (int each = 1; each <= program_.nodes && !kinds.empty(); ++each) {
-    if (each != id.value && blow != Blow::kPowerOfAll) continue;
-    crashes.push_back(
-        {.kind = kinds[sim::below(key.draw(0), kinds.size())],
-         .duration = sim::log_uniform(key.draw(1), program_.timeout / 10, program_.timeout * 20),
-         .target = NodeId{static_cast<std::uint8_t>(each)}});
+std::optional<Strikes::Hit> Strikes::hit_of(std::uint32_t arg, const std::string& place) const {
+  const auto blow = static_cast<Blow>(std::min(arg / kBlowFactor, 2U));
+  const sim::KeyedRandom key = sim::KeyedRandom(seed_).at("strike").at(arg);
+  Hit hit{.place = place,
+          .hits_all_nodes = blow == Blow::kPowerOfAll,
+          .down_time = sim::log_uniform(key.draw(0), program_.timeout / 10, program_.timeout * 10)};
+  // Shrinking changes `arg`, so the blow may be one that the test has turned off.
+  if (blow == Blow::kKill) {
+    hit.crash.power = std::nullopt;
+    return is_allowed(sim::FaultKind::kRestart, program_) ? std::optional(hit) : std::nullopt;
   }
-  return crashes;
+  const std::vector<sim::UnsyncedData> losses = losses_of(program_);
+  if (losses.empty()) return std::nullopt;
+  hit.crash.power = {losses[sim::below(key.draw(1), losses.size())],
+                     sim::chance(key.draw(2), 500'000) ? sim::UnsyncedEntries::kLost
+                                                       : sim::UnsyncedEntries::kKept};
+  return hit;
 }
 
 }  // namespace holdfast::posix

@@ -1,18 +1,22 @@
 #pragma once
 
 // Aims crashes at places in a program: just before or after a sync or a rename, and just after a
-// message.  Those moments are too short for a crash at a random time to hit them often.
+// message that leaves while changes are not durable.  Those moments are too short for a crash at a
+// random time to hit them often.
 //
-// The operation `strike` of a plan arms a crash of its node.  Its `arg` selects the kind of crash
-// and a share of all places, and the crash happens when the node next reaches one of them.  A place
-// belongs to a share by the hash of its name, and consecutive seeds take the shares in turn.  So
-// seeds visit new places without knowing each other's runs, and a rare place is not crowded out.
+// The operation `strike` of a plan arms a crash of its node.  The last digit of its `arg` is a
+// number N, and the crash happens at the Nth different place that the node reaches from then on.  A
+// place counts once however often it is reached, so frequent places do not crowd out rare ones.
+// The other digits select a loss of power (0), a kill (1), or a loss of power on all nodes (2).
 
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
+
+#include "sim/disk/disk_options.h"
 
 #include "scenarios/plan/run_plan.h"
 #include "tools/testing/posix/kernel/channel.h"
@@ -20,7 +24,7 @@
 
 namespace holdfast::posix {
 
-// Adds strikes to the plans of half of the seeds.
+// In half of the seeds, replaces the nodes' crashes at random times by strikes.
 void add_strikes(scenarios::RunPlan& plan, const testing::Program& program);
 
 class Strikes {
@@ -28,16 +32,17 @@ class Strikes {
   struct Hit {
     // Such as "before the sync of /data/log".
     std::string place;
-    // Their times are not set yet.
-    std::vector<sim::Fault> crashes;
+    bool hits_all_nodes = false;
+    sim::CrashChoice crash = {};
+    Duration down_time = {};
   };
 
   // `program` must outlive this object.
-  Strikes(const testing::Program& program, const sim::WorldOptions& world)
-      : program_(program),
-        world_(world) {}
+  Strikes(const testing::Program& program, std::uint64_t seed) : program_(program), seed_(seed) {}
 
-  void arm(const scenarios::Operation& strike) { nodes_[strike.node].armed.push_back(strike.arg); }
+  void arm(const scenarios::Operation& strike) {
+    nodes_[strike.node].armed.push_back({strike.arg});
+  }
 
   void on_boot(NodeId id);
 
@@ -48,21 +53,26 @@ class Strikes {
   void on_done(NodeId id, const Message& request);
 
  private:
-  struct Node {
-    // The `arg` of each strike that waits for its place.
-    std::vector<std::uint32_t> armed;
-    // The place that the node has just passed.  A crash there comes before the node's next effect.
-    std::string passed;
-    // The node's last effect, such as "a write".
-    const char* last = "its start";
-    std::uint64_t count = 0;
+  struct Armed {
+    std::uint32_t arg = 0;
+    std::set<std::string> places = {};
   };
 
-  std::optional<Hit> reach(NodeId id, const std::string& place);
-  std::vector<sim::Fault> crashes_of(NodeId id, std::uint32_t arg) const;
+  struct Node {
+    std::vector<Armed> armed;
+    // The place that the node has just passed.  A crash there comes before the node's next effect.
+    std::string passed = {};
+    // True if that place is a message.  Further segments of it may still leave.
+    bool is_sending = false;
+    // The files, by number, that have changed since their last sync.  0 stands for a rename.
+    std::set<std::int64_t> unsynced = {};
+  };
+
+  std::optional<Hit> reach(Node& node, const std::string& place) const;
+  std::optional<Hit> hit_of(std::uint32_t arg, const std::string& place) const;
 
   const testing::Program& program_;
-  const sim::WorldOptions world_;
+  const std::uint64_t seed_;
   std::map<NodeId, Node> nodes_;
 };
 

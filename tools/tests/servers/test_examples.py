@@ -44,10 +44,30 @@ def failures_of_two_equal_runs(simulator, file, seeds):
 
 @pytest.mark.usefixtures("examples")
 @pytest.mark.parametrize("seeds", [2, pytest.param(100, marks=pytest.mark.night("servers"))])
-def test_etcd_fails_only_by_its_known_bug(simulator, seeds):
-    for failure in failures_of_two_equal_runs(simulator, "etcd.toml", seeds):
-        told = simulator("exec", "etcd.toml", "replay", failure["file"], "--trace", exit_code=12)
-        assert "cannot open database at /data/member/snap/db" in told.stdout, failure
+def test_etcd_passes_once_it_is_ready(simulator, seeds):
+    assert failures_of_two_equal_runs(simulator, "etcd.toml", seeds) == []
+
+
+@pytest.mark.night("servers")
+@pytest.mark.usefixtures("examples")
+def test_etcd_has_a_bug_in_its_first_start(simulator):
+    file = simulator.folder / "etcd.toml"
+    file.write_text(re.sub("(?m)^ready = .*", "", file.read_text()))
+    replay = [simulator.program, "exec", "etcd.toml", "replay", "--trace"]
+    traces = (subprocess.run([*replay, failure["file"]], cwd=simulator.folder,
+                             stdout=subprocess.PIPE, check=False).stdout
+              for failure in failures_of_two_equal_runs(simulator, "etcd.toml", 100))
+    assert any(b"cannot open database at /data/member/snap/db" in trace for trace in traces)
+
+
+@pytest.mark.usefixtures("examples")
+def test_redis_works_with_a_client_that_stays_alive(simulator):
+    files = {"toml": "redis_busy.toml", "python": "redis_client.py"}
+    for _, language, block in blocks_of((ROOT / "docs/test/server-clients.md").read_text()):
+        if language in files:
+            check_excerpt(block, f"tools/examples/servers/{files[language]}")
+    assert "seed 1 passed" in simulator("exec", "redis_busy.toml", "run", "--seed", 1,
+                                        "--seeds", 1, "--no-double-runs").stdout
 
 
 @pytest.mark.night("servers")

@@ -33,7 +33,7 @@ def script(simulator, text, name="client"):
 
 
 def seeds(count, *more):
-    return ("run", "--seed", 1, "--seeds", count, "--jobs", 1, "--no-double-runs", *more)
+    return ("run", "--seed", 1, "--seeds", count, "--no-double-runs", *more)
 
 
 def report(simulator, text, count, *more, exit_code=0):
@@ -175,7 +175,8 @@ def test_faults_and_calls_begin_when_all_nodes_are_ready(simulator, ready):
     text = (f'calls_max = 10\n{ACT}[nodes]\ncount = 2\nready = {ready}\n'
             'run = ["sh", "-c", "sleep $(({id} * 10)); : > /up; echo it is up; exec sleep 1d"]')
     before, after = re.split(r"- +ready", play(simulator, text, "replay", 2, "--trace"))
-    assert before.count("it is up") == 2 and "fault begins" in after and "called" in after
+    assert len(re.findall("prints +it is up", before)) == 2
+    assert "fault begins" in after and "called" in after
     assert "fault begins" not in before and "called" not in before
     told = play(simulator, text.replace("* 10", "* 40"), exit_code=11)
     assert "node 2 is not ready after 60s" in told
@@ -195,13 +196,13 @@ def test_first_runs_once_for_all_seeds(simulator):
     script(simulator, "od -An -N8 -tx8 /dev/urandom > id; chmod 640 id; ln id same; "
                       "ln -s id link; truncate -s 5000 long; mkdir -m 700 empty", "make")
     script(simulator, "echo id $(cat link); stat -c '%n %a %h %s' same long; stat -c %a empty; "
-                      "touch new; ls -i | sort | cut -c1-4 | uniq -d | wc -l; exec sleep 1d", "run")
+                      "touch new; stat -c %i * | sort | uniq -d | wc -l; exec sleep 1d", "run")
     text = f'calls_max = 10\nfaults = []\n{ACT}[nodes]\nfirst = ["./make"]\nrun = ["./run"]\n'
     runs = [play(simulator, text, "replay", seed, "--trace") for seed in (1, 2)]
     assert len({re.search(r"prints +id (\w{16})", told)[1] for told in runs}) == 1
     assert "/make" not in runs[0]
-    assert re.findall(r"1 +prints +(.*)", runs[0])[1:4] == [
-        "same 640 2 18", "long 644 1 5000", "700"]
+    assert re.findall(r"1 +prints +(.*)", runs[0])[1:5] == [
+        "same 640 2 18", "long 644 1 5000", "700", "1"]
     told = play(simulator, text.replace('["./make"]', '["false"]'), exit_code=12)
     assert "a command of `first` has ended with the status 1" in told
 
@@ -241,7 +242,8 @@ def assertion(kind, must_hit, hit, condition):
 ], ids=range(10))
 def test_assertions_of_a_server_count(simulator, text, exit_code, words):
     script(simulator, f"""file=$ANTITHESIS_SDK_LOCAL_OUTPUT
-        [ $file = $ANTITHESIS_OUTPUT_DIR/sdk.jsonl ] && truncate -s 0 $file && echo '{text}' >> $file
+        [ $file = $ANTITHESIS_OUTPUT_DIR/sdk.jsonl ] && truncate -s 0 $file &&
+            printf '\\n%s' '{text}' >> $file
         exec sleep 1d""", "server")
     text = f'calls_max = 10\nfaults = ["disk_errors"]\n{ACT}[nodes]\nrun = ["./server"]'
     assert re.search(words, play(simulator, text, *seeds(2, "--no-shrink"), exit_code=exit_code))

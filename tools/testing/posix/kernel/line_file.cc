@@ -1,5 +1,6 @@
 #include "tools/testing/posix/kernel/line_file.h"
 
+#include <algorithm>
 #include <utility>
 
 #include <sys/syscall.h>
@@ -18,10 +19,19 @@ struct LineFile final : Description {
     for (const char c : bytes) {
       if (c != '\n') line += c;
       // A line that is too long is sent as it is, so that the simulator refuses it.
-      if (c == '\n' || line.size() > kLineBytesMax)
-        simulator.send({Message::Kind::kLine, {static_cast<int>(source)}, std::exchange(line, "")});
+      if (c == '\n' || line.size() > kLineBytesMax) send_line();
     }
     return std::ssize(bytes);
+  }
+
+  // A last line counts without its line break, unless the end of its process has cut it short.
+  void on_close() override {
+    if (line.ends_with('}') && std::ranges::count(line, '{') == std::ranges::count(line, '}'))
+      send_line();
+  }
+
+  void send_line() {
+    simulator.send({Message::Kind::kLine, {static_cast<int>(source)}, std::exchange(line, "")});
   }
 
   bool can_wait() const override { return false; }
