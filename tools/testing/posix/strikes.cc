@@ -23,9 +23,8 @@ bool is_allowed(sim::FaultKind kind, const testing::Program& program) {
 std::vector<sim::UnsyncedData> losses_of(const testing::Program& program) {
   using Data = sim::UnsyncedData;
   std::vector<Data> losses;
-  if (is_allowed(sim::FaultKind::kCrashLost, program)) losses.assign(4, Data::kLost);
+  if (is_allowed(sim::FaultKind::kCrashLost, program)) losses.assign(3, Data::kLost);
   if (is_allowed(sim::FaultKind::kCrashTorn, program)) losses.push_back(Data::kTorn);
-  if (is_allowed(sim::FaultKind::kCrashSectors, program)) losses.push_back(Data::kSectors);
   return losses;
 }
 
@@ -46,11 +45,6 @@ void add_strikes(scenarios::RunPlan& plan, const testing::Program& program) {
   if (!losses_of(program).empty()) blows = {Blow::kPower, Blow::kPower, Blow::kPowerOfAll};
   if (is_allowed(sim::FaultKind::kRestart, program)) blows.push_back(Blow::kKill);
   if (blows.empty() || plan.world.seed % 2 == 0) return;
-  std::erase_if(plan.faults, [&](const sim::Fault& fault) {
-    const NodeId* const target = std::get_if<NodeId>(&fault.target);
-    return sim::info(fault.kind).fault_class == sim::FaultClass::kCrashes &&
-           (target == nullptr || target->value <= program.nodes);
-  });
   const sim::KeyedRandom random = sim::KeyedRandom(plan.world.seed).at("strikes");
   for (auto left = sim::below(random.draw(), kStrikesMax) + 1; left > 0; --left) {
     const sim::KeyedRandom key = random.at(left);

@@ -24,7 +24,7 @@
 
 namespace holdfast::posix {
 
-// In half of the seeds, replaces the nodes' crashes at random times by strikes.
+// Adds strikes to the plans of half of the seeds.
 void add_strikes(scenarios::RunPlan& plan, const testing::Program& program);
 
 class Strikes {

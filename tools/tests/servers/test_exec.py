@@ -180,8 +180,9 @@ def test_disks_are_filled_and_signals_arrive(simulator, tmp_path):
         files = {"/etc/own" = "machine {id}"}
         environment = {WHERE = "at {address}"}
         [nodes]
-        first = [["cat", "copied", "/etc/own"], ["date", "+%F"]]
-        run = ["sh", "-c", "echo $WHERE; trap 'exit 9' HUP; while sleep 0.2; do :; done"]
+        first = [["sh", "-c", "cat copied /etc/own > seen"],
+                 ["sh", "-c", "(echo; date +%F) >> seen"]]
+        run = ["sh", "-c", "cat seen; echo $WHERE; trap 'exit 9' HUP; while sleep 0.2; do :; done"]
         signals = ["HUP"]
         wrong = [9]
         [calls.act]

@@ -259,6 +259,7 @@ def test_aimed_crashes_hit_a_short_moment(simulator):
         }""")
     assert subprocess.call(["cc", "s.c", "-o", "s"], cwd=simulator.folder) == 0
     text = f'calls_max = 10\nfaults = ["kill"]\n{ACT}[nodes]\nrun = ["./s"]\nwrong = [9]\n'
+    text += "signals = []"
     runs = [report(simulator, text, 8, "--failures", 8, "--jobs", jobs, exit_code=12)
             for jobs in (1, 2)]
     assert runs[0]["fingerprint"] == runs[1]["fingerprint"]
