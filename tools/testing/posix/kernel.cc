@@ -3,10 +3,13 @@
 #include <algorithm>
 #include <bit>
 
+#include <linux/sched.h>
 #include <sys/syscall.h>
 
 #include "tools/testing/posix/kernel/call_names.h"
 #include "tools/testing/posix/kernel/files/copies.h"
+#include "tools/testing/posix/kernel/line_file.h"
+#include "tools/testing/posix/kernel/netlink.h"
 #include "tools/testing/posix/kernel/pipes.h"
 
 namespace holdfast::posix {
@@ -21,15 +24,11 @@ constexpr int kSystemCallCost = 10;
 constexpr int kAheadParts = 50;
 
 const char* advice_for(const SystemCall& call, const Process& process) {
-  const bool is_fork = name_of(call) == "fork";
-  if (!process.is_first() && is_fork)
-    return "The program needs fork(), but a machine has one address space.  Turn off the feature "
-           "that\n"
-           "forks, or let the call fail: write fork = \"ENOMEM\" in the table [failing_calls].";
   if (!process.is_first())
     return "Turn off the feature that needs it, or let the call fail: name it in the table\n"
            "[failing_calls].  docs/test/libraries.md lists what is modelled.";
-  if (is_fork || call.number == SYS_clone || call.number == SYS_vfork || call.number == SYS_execve)
+  if (call.number == SYS_fork || call.number == SYS_clone || call.number == SYS_vfork ||
+      call.number == SYS_execve)
     return "Use a thread, another node, or ProgramContext::run().";
   return "Turn off the feature that needs it, make the call before program_main(), or name it in\n"
          "Program::failing_calls.  docs/test/libraries.md lists what is modelled.";
@@ -39,8 +38,8 @@ const char* advice_for(const SystemCall& call, const Process& process) {
 // them when a thread starts or ends, where further delays would add nothing, and in abort(), where
 // a delay could let a simulated crash of the machine hide the abort.
 bool is_never_delayed(long number) {
-  return number == SYS_rt_sigprocmask || number == SYS_rseq || number == SYS_clone3 ||
-         number == SYS_exit || number == SYS_gettid || number == SYS_getpid || number == SYS_tgkill;
+  return number == SYS_rt_sigprocmask || number == SYS_rseq || number == SYS_exit ||
+         number == SYS_gettid || number == SYS_getpid || number == SYS_tgkill;
 }
 
 // Returns true for the calls by which a process changes files, or speaks to others.
@@ -65,19 +64,24 @@ Kernel::Kernel(Simulator& simulator, const testing::Program& program)
       polling_(threads_, descriptors_),
       disk_(simulator, threads_),
       real_files_(simulator, program.shown),
-      paths_(threads_, descriptors_, disk_, real_files_),
+      paths_(threads_, descriptors_, disk_, real_files_, simulator),
       mappings_(threads_, memory_, descriptors_),
+      segments_(threads_, memory_, mappings_),
       names_(threads_, descriptors_, disk_, paths_, real_files_),
       attributes_(threads_, descriptors_, disk_, paths_),
       files_({threads_, memory_, descriptors_, disk_, paths_, real_files_, mappings_}),
-      loader_(threads_, memory_, real_files_, machine_),
-      processes_({simulator, threads_, descriptors_, signals_, mappings_, loader_}),
+      loader_(memory_, real_files_, machine_),
+      processes_({simulator, threads_, descriptors_, signals_, memory_, mappings_, loader_}),
       tcp_(simulator, threads_, program.timeout),
-      sockets_(threads_, descriptors_, tcp_, simulator.self(), program.nodes + program.clients) {
+      sockets_(threads_, descriptors_, tcp_, simulator.self(), program.nodes + program.clients),
+      unix_sockets_(threads_, descriptors_, paths_, names_) {
   simulator.foreign_stack = [this]() -> std::optional<std::string> {
     const AddressSpace* const memory = threads_.process().memory.get();
     return memory == nullptr ? std::nullopt : std::optional(stack_within(*memory));
   };
+  // To stop at once is the right answer to a failed sync, and servers such as PostgreSQL do it by
+  // abort().
+  signals_.may_abort = [this] { return !threads_.process().is_first() && disk_.has_failed(); };
   simulator.flush_output = [this] { descriptors_.flush_output(); };
 }
 
@@ -103,6 +107,7 @@ Instant Kernel::step(const Message& input) {
     if (input.kind == Message::Kind::kSignal && process->takes_signals)
       signals_.send(*process,
                     signal_info(static_cast<int>(input.numbers[1]), SI_USER, Process::kFirstId));
+  if (input.kind == Message::Kind::kKillChild) processes_.kill_child(program_.timeout * 10);
   tcp_.on_time();
   signals_.on_time();
   // Some language runtimes sleep for microseconds, fifty times in a row.  A simulator step for each
@@ -130,11 +135,32 @@ const Message& Kernel::next_call() {
 }
 
 const testing::ProgramContext::Exit& Kernel::run(const testing::ProgramContext::Command& command) {
-  const KernelMode mode;
-  return exit_ = processes_.run(command);
+  call_in_trap([&] { exit_ = processes_.run(command); });
+  return exit_;
+}
+
+// Answers clone3() as the clone() that does the same.
+long Kernel::answer_as_clone(const SystemCall& call) {
+  if (std::size_t{call.arguments[1]} < CLONE_ARGS_SIZE_VER0 ||
+      std::size_t{call.arguments[1]} > kPageBytes)
+    return -EINVAL;
+  const auto how = from_bytes<clone_args>(
+      {static_cast<char*>(call.arguments[0]), std::size_t{call.arguments[1]}});
+  if (how.flags > UINT32_MAX || (how.flags & CLONE_PIDFD) != 0 || how.set_tid_size != 0)
+    return threads_.decline(call, ENOSYS);
+  const auto word = [](std::uint64_t value) { return Argument{static_cast<long>(value)}; };
+  return answer({SYS_clone,
+                 {word(how.flags | how.exit_signal),
+                  word(how.stack + how.stack_size),
+                  word(how.parent_tid),
+                  word(how.child_tid),
+                  word(how.tls)},
+                 call.context,
+                 call.storage});
 }
 
 long Kernel::answer(const SystemCall& call) {
+  if (call.number == SYS_clone3) return answer_as_clone(call);
   long result = mappings_.answer(call);
   if (result != kNotModelled) return result;
   if (!is_never_delayed(call.number)) {
@@ -154,17 +180,23 @@ long Kernel::answer(const SystemCall& call) {
     threads_.current().yields = 0;
     processes_.before_write();
   }
+  signals_.judge_fault(call);
   result = threads_.answer(call);
+  if (result == kNotModelled) result = answer_about_line_files(call, descriptors_);
   if (result == kNotModelled) result = files_.answer(call);
+  if (result == kNotModelled) result = answer_about_pipes(call, descriptors_);
   if (result == kNotModelled) result = descriptors_.answer(call);
   if (result == kNotModelled) result = polling_.answer(call);
   if (result == kNotModelled) result = signals_.answer(call);
-  if (result == kNotModelled) result = answer_about_pipes(call, descriptors_);
   if (result == kNotModelled) result = answer_about_copies(call, descriptors_);
   if (result == kNotModelled) result = names_.answer(call);
   if (result == kNotModelled) result = attributes_.answer(call);
+  if (result == kNotModelled) result = unix_sockets_.answer(call);
+  if (result == kNotModelled)
+    result = answer_about_netlink(call, threads_, descriptors_, simulator_.self());
   if (result == kNotModelled) result = sockets_.answer(call);
   if (result == kNotModelled) result = machine_.answer(call);
+  if (result == kNotModelled) result = segments_.answer(call);
   if (result == kNotModelled) result = processes_.answer(call);
   return result == kNotModelled ? fail_or_refuse(call) : result;
 }
@@ -216,6 +248,11 @@ std::uint64_t Kernel::ticks() {
   return static_cast<std::uint64_t>(threads_.read_clock().ns());
 }
 
+bool Kernel::offer_fault(const siginfo_t& info, ucontext_t& context, const char* text) {
+  SpinWatch::end(context.uc_mcontext);
+  return signals_.offer_fault(info, context, text);
+}
+
 void Kernel::on_fault(std::string_view text) {
   simulator_.crash(text);
 }
@@ -225,7 +262,7 @@ void Kernel::on_tick(mcontext_t* registers) {
   // Checking whether a busy thread is spinning is slow, so it is done only after 2, 4, 8, ...
   // ticks.
   if (registers != nullptr && busy_ticks_ > 1 && std::has_single_bit(busy_ticks_))
-    spin_watch_.begin(*registers);
+    spin_watch_.begin(*registers, busy_ticks_);
 }
 
 void Kernel::on_instruction(mcontext_t& registers) {

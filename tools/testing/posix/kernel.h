@@ -1,18 +1,20 @@
 #pragma once
 
-// The model of Linux inside the process of one simulated machine.  It answers the system calls of
-// the user's threads, and handles the inputs that the simulator sends.  A system call that is not
-// modelled fails the run.
+// The model of Linux inside the real processes of one simulated machine.  It answers the system
+// calls of the user's threads, and handles the inputs that the simulator sends.  A system call that
+// is not modelled fails the run.
 
 #include <deque>
 
 #include "tools/testing/posix/kernel/files/attribute_calls.h"
 #include "tools/testing/posix/kernel/files/file_calls.h"
 #include "tools/testing/posix/kernel/files/name_calls.h"
+#include "tools/testing/posix/kernel/files/segments.h"
 #include "tools/testing/posix/kernel/polling.h"
 #include "tools/testing/posix/kernel/socket_calls.h"
 #include "tools/testing/posix/kernel/spin_watch.h"
 #include "tools/testing/posix/kernel/traps.h"
+#include "tools/testing/posix/kernel/unix_socket_calls.h"
 #include "tools/testing/posix/process_calls.h"
 
 namespace holdfast::posix {
@@ -39,6 +41,7 @@ class Kernel final : public TrapHandler {
   void on_system_call(const SystemCall& call) override;
   void on_lock(const char* when, const void* caller) override;
   std::uint64_t ticks() override;
+  bool offer_fault(const siginfo_t& info, ucontext_t& context, const char* text) override;
   void on_fault(std::string_view text) override;
   void on_tick(mcontext_t* registers) override;
   void on_instruction(mcontext_t& registers) override;
@@ -46,6 +49,7 @@ class Kernel final : public TrapHandler {
   void perform(const SystemCall& call);
   void let_others_run();
   long answer(const SystemCall& call);
+  long answer_as_clone(const SystemCall& call);
   long fail_or_refuse(const SystemCall& call);
   // Returns the time of the next alarm.
   Instant step(const Message& input);
@@ -62,6 +66,7 @@ class Kernel final : public TrapHandler {
   RealFiles real_files_;
   Paths paths_;
   Mappings mappings_;
+  Segments segments_;
   NameCalls names_;
   AttributeCalls attributes_;
   FileCalls files_;
@@ -69,6 +74,7 @@ class Kernel final : public TrapHandler {
   ProcessCalls processes_;
   Tcp tcp_;
   SocketCalls sockets_;
+  UnixSocketCalls unix_sockets_;
   std::deque<Message> calls_;
   Message call_;
   testing::ProgramContext::Exit exit_;

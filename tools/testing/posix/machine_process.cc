@@ -3,12 +3,14 @@
 #include <algorithm>
 #include <stdexcept>
 #include <thread>
+#include <tuple>
 
 #include <fmt/format.h>
 #include <pthread.h>
 
 #include "scenarios/subjects/protocols/call_history.h"
 #include "tools/testing/posix/kernel.h"
+#include "tools/testing/posix/kernel/hosts.h"
 #include "tools/testing/posix/launcher.h"
 
 namespace holdfast::posix {
@@ -18,8 +20,11 @@ namespace {
 // inside the code that models the Linux kernel.
 class MachineProcess final : public testing::ProgramContext {
  public:
-  MachineProcess(int socket, const std::vector<testing::Program>& programs)
+  MachineProcess(int socket,
+                 const std::vector<testing::Program>& programs,
+                 const Executables& executables)
       : simulator_(socket),
+        executables_(executables),
         program_(programs.at(static_cast<std::size_t>(simulator_.boot().numbers[0]))),
         kernel_(simulator_, program_) {}
 
@@ -66,6 +71,9 @@ class MachineProcess final : public testing::ProgramContext {
   }
 
   [[noreturn]] void first_thread() {
+    const BootSettings& settings = simulator_.settings();
+    std::this_thread::sleep_for(std::chrono::nanoseconds(settings.start_delay_ns));
+    if (executables_.at_boot) executables_.at_boot(*this, settings);
     if (self().value <= program_.nodes) program_.main(*this);
     take_calls();
   }
@@ -100,6 +108,7 @@ class MachineProcess final : public testing::ProgramContext {
   }
 
   Simulator simulator_;
+  const Executables& executables_;
   // This is a copy, because exit() destroys the user's Program if it is static, while other threads
   // still use it to serve calls.
   const testing::Program program_;
@@ -109,8 +118,17 @@ class MachineProcess final : public testing::ProgramContext {
 
 }  // namespace
 
-void run_machine_process(int socket, const std::vector<testing::Program>& programs) {
-  MachineProcess(socket, programs).boot();
+void run_machine_process(int socket,
+                         const std::vector<testing::Program>& programs,
+                         const Executables& executables) {
+  std::tuple all(socket, &programs, &executables);
+  run_on_hosts(
+      [](void* argument) {
+        const auto [own_socket, own_programs, own_executables] =
+            *static_cast<decltype(all)*>(argument);
+        MachineProcess(own_socket, *own_programs, *own_executables).boot();
+      },
+      &all);
 }
 
 }  // namespace holdfast::posix

@@ -48,6 +48,10 @@ class ProgramContext {
     // N is 0.
     Duration limit = Duration::max();
     int killed_at_write = 0;
+    // Descriptors of the caller that become the standard input and output, unless they are -1.  If
+    // `output` is a pipe, closing its other end kills the process.
+    int input = -1;
+    int output = -1;
   };
 
   struct Exit {
@@ -113,6 +117,9 @@ struct Program {
   // Signals that the nodes' executables get at random times.  Each counts towards the limit on the
   // kinds of calls.
   std::vector<int> signals = {};
+  // If true, some seeds kill a process that an executable with `takes_signals` has started.  This
+  // counts as a kind of call too, and is left out if there are too many kinds.
+  bool kills_children = false;
 };
 
 // Runs the simulator's command line, with one scenario for each program, and returns the exit code.

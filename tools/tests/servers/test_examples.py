@@ -1,6 +1,7 @@
 """The servers that the manual names run, and lose what it says."""
 
 import json
+import pathlib
 import re
 import subprocess
 
@@ -43,10 +44,39 @@ def failures_of_two_equal_runs(simulator, file, seeds):
 
 @pytest.mark.usefixtures("examples")
 @pytest.mark.parametrize("seeds", [2, pytest.param(100, marks=pytest.mark.night("servers"))])
-def test_etcd_fails_only_by_its_known_bug(simulator, seeds):
-    for failure in failures_of_two_equal_runs(simulator, "etcd.toml", seeds):
-        told = simulator("exec", "etcd.toml", "replay", failure["file"], "--trace", exit_code=12)
-        assert "cannot open database at /data/member/snap/db" in told.stdout, failure
+def test_etcd_passes_once_it_is_ready(simulator, seeds):
+    assert failures_of_two_equal_runs(simulator, "etcd.toml", seeds) == []
+
+
+@pytest.mark.night("servers")
+@pytest.mark.usefixtures("examples")
+def test_etcd_has_a_bug_in_its_first_start(simulator):
+    file = simulator.folder / "etcd.toml"
+    file.write_text(re.sub("(?m)^ready = .*", "", file.read_text()))
+    replay = [simulator.program, "exec", "etcd.toml", "replay", "--trace"]
+    traces = (subprocess.run([*replay, failure["file"]], cwd=simulator.folder,
+                             stdout=subprocess.PIPE, check=False).stdout
+              for failure in failures_of_two_equal_runs(simulator, "etcd.toml", 100))
+    assert any(b"cannot open database at /data/member/snap/db" in trace for trace in traces)
+
+
+@pytest.mark.usefixtures("examples")
+def test_redis_works_with_a_client_that_stays_alive(simulator):
+    files = {"toml": "redis_busy.toml", "python": "redis_client.py"}
+    for _, language, block in blocks_of((ROOT / "docs/test/server-clients.md").read_text()):
+        if language in files:
+            check_excerpt(block, f"tools/examples/servers/{files[language]}")
+    assert "seed 1 passed" in simulator("exec", "redis_busy.toml", "run", "--seed", 1,
+                                        "--seeds", 1, "--no-double-runs").stdout
+
+
+@pytest.mark.night("servers")
+@pytest.mark.usefixtures("examples")
+def test_zookeeper_elects_and_serves(simulator):
+    assert failures_of_two_equal_runs(simulator, "zookeeper.toml", 1) == []
+    told = simulator("exec", "zookeeper.toml", "run", "--seed=1", "--seeds=1", "--no-double-runs")
+    assert re.search(r"reported leader +[1-9]", told.stdout)
+    assert re.search(r"call put +[1-9]\d* ok", told.stdout)
 
 
 @pytest.mark.usefixtures("examples")
@@ -59,5 +89,36 @@ def test_nats_works_without_faults(simulator):
 @pytest.mark.usefixtures("examples")
 def test_nats_loses_writes(simulator):
     failures = failures_of_two_equal_runs(simulator, "nats.toml", 30)
+    assert any(each["property"] == "nothing_lost"
+               for failure in failures for each in failure["violations"])
+
+
+@pytest.mark.usefixtures("examples")
+def test_redis_rewrites_its_log(simulator):
+    file = simulator.folder / "redis.toml"
+    file.write_text(file.read_text().replace("everysec", "always") + """
+        [calls.rewrite]
+        run = ["redis-cli", "-e", "-h", "{node}", "bgrewriteaof"]""")
+    told = simulator("exec", file, "replay", 1, "--trace").stdout
+    assert "Background AOF rewrite finished successfully" in told
+
+
+@pytest.mark.night("servers")
+@pytest.mark.usefixtures("examples")
+def test_postgres_loses_commits_only_without_fsync(simulator):
+    file = simulator.folder / "postgres.toml"
+    text = file.read_text()
+    # The package would start a server, so ./dev only unpacks it, unless it is installed already.
+    for root in (pathlib.Path("/"), ROOT / "build/unpacked"):
+        for server in root.glob("usr/lib/postgresql/*/bin/postgres"):
+            text = file.read_text().replace("/usr/lib/postgresql/15/bin", str(server.parent))
+            text = f'show = ["{root}/usr"]\n{text}' if root.name else text
+    file.write_text(text)
+    # PostgreSQL 15 never finishes a shutdown that begins while it recovers from a child's crash.
+    for failure in failures_of_two_equal_runs(simulator, file, 20):
+        told = simulator("exec", file, "replay", failure["file"], "--trace", exit_code=11).stdout
+        assert re.search("reinitializing.*received smart shutdown", told, re.DOTALL), failure
+    file.write_text(text.replace("-h '*'", "-h '*' -c fsync=off"))
+    failures = failures_of_two_equal_runs(simulator, file, 20)
     assert any(each["property"] == "nothing_lost"
                for failure in failures for each in failure["violations"])

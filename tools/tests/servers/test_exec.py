@@ -64,13 +64,6 @@ def test_a_file_from_windows_is_read(simulator):
     assert "passed" in play(simulator, "\ufeff" + with_call('["true"]').replace("\n", "\r\n"))
 
 
-def test_fork_is_named_and_can_fail(simulator):
-    text = with_call('["sh", "-c", "true | true"]', "wrong = [2]\n")
-    assert "The program needs fork()" in play(simulator, text, exit_code=10)
-    told = play(simulator, text + '[failing_calls]\nfork = "ENOMEM"', exit_code=12)
-    assert re.search(r"refused +fork: ENOMEM(.*\n)*.*prints .*Cannot fork", told)
-
-
 @pytest.mark.parametrize("server, words", [
     ('["cat", "/missing"]', r"node 1 last prints .*/missing: No such file.*\n.*last ends .* 1"),
     ('["redis-server", "--bind", "127.0.0.1"]', "node 1 last refuses .* listens at 127.0.0.1:6379"),
@@ -187,8 +180,9 @@ def test_disks_are_filled_and_signals_arrive(simulator, tmp_path):
         files = {"/etc/own" = "machine {id}"}
         environment = {WHERE = "at {address}"}
         [nodes]
-        first = [["cat", "copied", "/etc/own"], ["date", "+%F"]]
-        run = ["sh", "-c", "echo $WHERE; trap 'exit 9' HUP; while sleep 0.2; do :; done"]
+        first = [["sh", "-c", "cat copied /etc/own > seen"],
+                 ["sh", "-c", "(echo; date +%F) >> seen"]]
+        run = ["sh", "-c", "cat seen; echo $WHERE; trap 'exit 9' HUP; while sleep 0.2; do :; done"]
         signals = ["HUP"]
         wrong = [9]
         [calls.act]

@@ -24,6 +24,8 @@ constexpr SignalSet kHarmless =
     signal_bit(SIGCHLD) | signal_bit(SIGURG) | signal_bit(SIGWINCH) | signal_bit(SIGCONT);
 constexpr SignalSet kStopping =
     signal_bit(SIGSTOP) | signal_bit(SIGTSTP) | signal_bit(SIGTTIN) | signal_bit(SIGTTOU);
+constexpr SignalSet kFaults =
+    signal_bit(SIGSEGV) | signal_bit(SIGBUS) | signal_bit(SIGFPE) | signal_bit(SIGILL);
 
 // What a handler finds on its stack.  The floating-point registers lie above it.
 struct HandlerFrame {
@@ -72,7 +74,7 @@ timeval timeval_of(Duration time) {
 
 // A descriptor of signalfd().
 struct Signals::Reader final : Description {
-  explicit Reader(Signals& all) : signals(all), process(all.threads_.current().process) {}
+  explicit Reader(Signals& all) : signals(all) {}
 
   long read(std::span<char> to) override {
     if (to.size() < sizeof(signalfd_siginfo)) return -EINVAL;
@@ -88,16 +90,13 @@ struct Signals::Reader final : Description {
   }
 
   unsigned events() const override {
-    const std::shared_ptr<Process> own = process.lock();
-    const SignalSet pending =
-        (own ? own->pending.set() : 0) | signals.threads_.current().pending.set();
-    return (pending & wanted) != 0 ? POLLIN : 0;
+    // After a fork, each process sees its own signals here.
+    return (signals.threads_.current().all_pending() & wanted) != 0 ? POLLIN : 0;
   }
 
   std::uint64_t wake_ups(unsigned) const override { return taken; }
 
   Signals& signals;
-  const std::weak_ptr<Process> process;
   SignalSet wanted = 0;
   std::uint64_t taken = 0;
 };
@@ -133,6 +132,8 @@ long Signals::answer(const SystemCall& call) {
       return threads_.wait([] { return false; });
     case SYS_rt_sigtimedwait:
       return await(*static_cast<SignalSet*>(a[0]), a[1], a[2]);
+    case SYS_signalfd:
+      return answer({SYS_signalfd4, {a[0], a[1], a[2]}});
     case SYS_signalfd4: {
       const auto reader =
           int{a[0]} == -1 ? std::make_shared<Reader>(*this) : descriptors_.find<Reader>(a[0]);
@@ -157,21 +158,31 @@ long Signals::answer(const SystemCall& call) {
 
 long Signals::kill(int id, int signal) {
   if (signal < 0 || signal > Process::kSignalsMax) return -EINVAL;
-  if (id == -1 || (signal != 0 && (signal_bit(signal) & kStopping) != 0)) return kNotModelled;
-  const Process& self = threads_.process();
+  if (signal != 0 && (signal_bit(signal) & kStopping) != 0) return kNotModelled;
+  Process& self = threads_.process();
+  if (id == -1 && self.is_first()) return kNotModelled;
+  const auto is_meant = [&](const Process& each) {
+    return id == -1 ? !each.is_first() && &each != &self : each.is_named_by(id, self);
+  };
+  const siginfo_t info = signal_info(signal, SI_USER, self.id);
   long result = -ESRCH;
   for (const std::shared_ptr<Process>& each : threads_.processes()) {
-    if (id > 0 ? each->id != id : each->group != (id == 0 ? self.group : -id)) continue;
+    if (!is_meant(*each)) continue;
     if (each->is_first() && !self.is_first()) return -EPERM;
-    if (signal != 0) send(*each, signal_info(signal, SI_USER, self.id));
+    if (signal != 0 && each.get() != &self) send(*each, info);
     result = 0;
   }
+  // The caller comes last, because SIGKILL ends it at once.
+  if (signal != 0 && is_meant(self)) send(self, info);
   return result;
 }
 
 long Signals::kill_thread(int id, int signal) {
   if (signal < 0 || signal > Process::kSignalsMax) return -EINVAL;
-  if (signal == SIGABRT) simulator_.crash("The process has aborted.");
+  if (signal == SIGABRT) {
+    if (!may_abort()) simulator_.crash("The process has aborted.");
+    simulator_.send({Message::Kind::kCounted, {}, "an abort after a disk error"});
+  }
   const auto thread = std::ranges::find(threads_.all(), id, &Threads::Thread::id);
   if (thread == threads_.all().end() || thread->process.get() != &threads_.process()) return -ESRCH;
   if (signal == 0) return 0;
@@ -243,9 +254,12 @@ long Signals::set_timer(int which, const itimerval* wanted, itimerval* before) {
 }
 
 Instant Signals::on_time() {
-  Instant next = Instant::never();
+  const std::vector<int> owners = descriptors_.take_owners_to_signal();
+  Instant next = owners.empty() ? Instant::never() : threads_.now();
   for (const std::shared_ptr<Process>& process : threads_.processes()) {
     if (process->has_ended) continue;
+    if (std::ranges::count(owners, process->id) != 0)
+      send(*process, signal_info(SIGIO, SI_KERNEL, 0));
     if (process->alarm <= threads_.now()) {
       const Duration interval = process->alarm_interval;
       process->alarm = interval == Duration() ? Instant::never() : threads_.now() + interval;
@@ -290,6 +304,11 @@ void Signals::deliver(const SystemCall& call, std::optional<Threads::Interrupted
         simulator_.crash(
             "SIGPIPE has killed the process: it wrote to a closed connection or pipe.  Ignore "
             "that\nsignal, or send with MSG_NOSIGNAL.");
+      // A handler that has reported a fault often ends by raising its signal again.
+      if ((signal_bit(signal) & kFaults) != 0 && info.si_pid == self.process->id)
+        simulator_.crash(
+            fmt::format("The process has killed itself with SIG{}, as it does after a fault.",
+                        ::sigabbrev_np(signal)));
       return threads_.end_process(*self.process, signal);
     }
     if (interruption && interruption->may_restart && (action.flags & SA_RESTART) != 0 &&
@@ -300,6 +319,34 @@ void Signals::deliver(const SystemCall& call, std::optional<Threads::Interrupted
   }
   if (interruption) repeat_call();
   self.blocked = std::exchange(self.blocked_after_call, std::nullopt).value_or(self.blocked);
+}
+
+bool Signals::offer_fault(const siginfo_t& info, ucontext_t& context, const char* text) {
+  const Threads::Thread& self = threads_.current();
+  const std::uint64_t handler =
+      self.process->actions.at(static_cast<std::size_t>(info.si_signo)).handler;
+  if (handler <= kIgnoringHandler || (self.blocked & signal_bit(info.si_signo)) != 0) return false;
+  faults_[self.id] = {info.si_signo, text};
+  // The lowest bit of this register tells whether the page is in real memory, which does not
+  // repeat.
+  context.uc_mcontext.gregs[REG_ERR] &= ~1L;
+  enter_handler(context, info);
+  return true;
+}
+
+void Signals::judge_fault(const SystemCall& call) {
+  constexpr std::array kWaits{
+      SYS_futex, SYS_epoll_wait, SYS_epoll_pwait, SYS_poll, SYS_exit, SYS_execve};
+  const Threads::Thread& self = threads_.current();
+  const auto found = faults_.find(self.id);
+  if (found == faults_.end()) return;
+  const auto [signal, text] = found->second;
+  if (call.number == SYS_exit_group && int{call.arguments[0]} != 0)
+    simulator_.crash(
+        fmt::format("{}  It has then exited with the status {}.", text, int{call.arguments[0]}));
+  // The signal is blocked while its handler runs.
+  if (std::ranges::count(kWaits, call.number) != 0 && (self.blocked & signal_bit(signal)) == 0)
+    faults_.erase(found);
 }
 
 void Signals::enter_handler(ucontext_t& context, const siginfo_t& info) {

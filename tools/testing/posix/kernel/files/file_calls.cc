@@ -84,20 +84,21 @@ long FileCalls::answer_about_transfers(const SystemCall& call) {
 // which Linux is allowed to do too.
 long FileCalls::answer_about_queues(const SystemCall& call) {
   const auto& a = call.arguments;
-  const auto found = queues_.find(a[0]);
+  const int process = parts_.threads.process().id;
+  const auto found = queues_.find({process, a[0]});
   const std::shared_ptr<Completions> done = found == queues_.end() ? nullptr : found->second;
   switch (call.number) {
     case SYS_io_setup: {
       // libaio takes the queue's id for the address of a ring buffer, and reads it.  So the id is
       // the address of a page of zeros, where libaio finds no ring and falls back to a system call.
       const long address =
-          parts_.memory.map(parts_.threads.process().memory.get(), 0, kPageBytes, PROT_READ, 0);
+          parts_.memory.map(parts_.threads.process().memory.get(), {kPageBytes, PROT_READ});
       if (address < 0) return address;
-      queues_[address] = std::make_shared<Completions>();
+      queues_[{process, address}] = std::make_shared<Completions>();
       return store(a[1], address);
     }
     case SYS_io_destroy:
-      return queues_.erase(a[0]) == 1 ? 0 : -EINVAL;
+      return queues_.erase({process, a[0]}) == 1 ? 0 : -EINVAL;
     case SYS_io_cancel:
       return -EINVAL;
     case SYS_io_submit:
@@ -108,8 +109,10 @@ long FileCalls::answer_about_queues(const SystemCall& call) {
       return a[1];
     case SYS_io_getevents: {
       if (!done || a[1].value < 0 || a[1].value > a[2].value) return -EINVAL;
-      parts_.threads.wait([&] { return std::ssize(*done) >= a[1].value; },
+      const auto is_destroyed = [&] { return !queues_.contains({process, a[0]}); };
+      parts_.threads.wait([&] { return std::ssize(*done) >= a[1].value || is_destroyed(); },
                           parts_.threads.now() + duration_of(static_cast<timespec*>(a[4])));
+      if (is_destroyed()) return -EINVAL;
       const long count = std::min(std::ssize(*done), a[2].value);
       std::copy_n(done->begin(), count, static_cast<io_event*>(a[3]));
       done->erase(done->begin(), done->begin() + count);

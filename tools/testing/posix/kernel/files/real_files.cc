@@ -4,12 +4,14 @@
 #include <cstring>
 #include <filesystem>
 #include <set>
+#include <sstream>
 
 #include <fmt/format.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 
 #include "protocol/env/hash.h"
+#include "protocol/env/time.h"
 
 #include "tools/testing/posix/kernel/elf_file.h"
 #include "tools/testing/runner/stack.h"
@@ -71,9 +73,21 @@ std::optional<RealFiles::Found> RealFiles::find(const std::string& path) const {
   struct stat status = {};
   if (!real_path || ::stat(real_path->c_str(), &status) != 0) return std::nullopt;
   if (!S_ISREG(status.st_mode) && !S_ISDIR(status.st_mode)) return std::nullopt;
-  return Found{{.number = hash_bytes(path) >> 1, .mode = status.st_mode & (S_IFMT | 0777)},
+  // Real files have the time 0, so that a run is the same in every copy of them.  But Python uses
+  // its compiled modules only if their sources have the right time.  A compiled module contains
+  // that time, and so its hash covers it.
+  const std::int64_t seconds = path.ends_with(".py") ? status.st_mtim.tv_sec : 0;
+  return Found{{.number = hash_bytes(path) >> 1,
+                .mode = status.st_mode & (S_IFMT | 0777),
+                .modified_ns = Duration::seconds(seconds).ns()},
                S_ISREG(status.st_mode) ? status.st_size : 0,
                *real_path};
+}
+
+std::string RealFiles::without_links(const std::string& path) const {
+  std::error_code error;
+  const std::string target = std::filesystem::canonical(real_path_of(path).value_or(""), error);
+  return !error && real_path_of(target) == target ? target : path;
 }
 
 std::string RealFiles::list(const std::string& path, std::string entries) const {
@@ -96,6 +110,32 @@ std::string normal_path(const std::string& directory, std::string_view name) {
   std::string path = (std::filesystem::path(directory) / name).lexically_normal();
   if (path.size() > 1 && path.back() == '/') path.pop_back();
   return path;
+}
+
+std::map<std::string, std::string> own_libraries_of(const std::string& path,
+                                                    const std::string& real_path) {
+  namespace fs = std::filesystem;
+  std::map<std::string, std::string> libraries;
+  std::error_code error;
+  const fs::path real_origin = fs::canonical(real_path, error).parent_path();
+  std::istringstream folders(ElfFile(real_path).library_path());
+  for (std::string folder; std::getline(folders, folder, ':');) {
+    if (folder.starts_with("$ORIGIN") || folder.starts_with("${ORIGIN}")) {
+      folder.replace(0, folder.find('/'), ".");
+    } else if (!folder.starts_with('/')) {
+      continue;
+    }
+    const std::string seen_folder = normal_path(fs::path(path).parent_path(), folder);
+    const std::string real_folder = normal_path(real_origin, folder);
+    if (seen_folder == real_folder && seen_folder.starts_with("/usr/")) continue;
+    for (fs::directory_iterator each(real_folder, error), end; !error && each != end;
+         each.increment(error)) {
+      const std::string name = each->path().filename();
+      if (name.ends_with(".so") || name.find(".so.") != std::string::npos)
+        libraries[normal_path(seen_folder, name)] = each->path();
+    }
+  }
+  return libraries;
 }
 
 void add_code(AddressSpace& owner, AddressSpace::Code code) {

@@ -33,6 +33,9 @@ class RealFiles {
   // Follows symbolic links.  Only regular files and directories are found.
   std::optional<Found> find(const std::string& path) const;
 
+  // Returns `path` with its symbolic links resolved, if executables can see the result.
+  std::string without_links(const std::string& path) const;
+
   // Returns the entries of a directory in the format of getdents64(), sorted by name.
   std::string list(const std::string& path, std::string entries) const;
 
@@ -48,6 +51,11 @@ class RealFiles {
 
 // Returns the absolute path without "." and "..", as if there were no symbolic links.
 std::string normal_path(const std::string& directory, std::string_view name);
+
+// Returns the libraries in the folders that a program names itself (its RUNPATH), as entries for
+// Program::shown.  `path` is where executables see the program.
+std::map<std::string, std::string> own_libraries_of(const std::string& path,
+                                                    const std::string& real_path);
 
 // Adds code that has just been mapped to `owner`.  In the C++ library, std::random_device is
 // changed to ask the model, because the instructions that it would use cannot be caught.
