@@ -334,6 +334,7 @@ void Cluster::perform(const Operation& operation) {
     return upgrader.finish(redirect(operation), operation.arg);
   }
   if (LinkWatch* const watch = link_watch()) watch->on_operation(operation);
+  recovery_->on_operation(operation);
   if (clients_ && is_for_clients(operation.kind)) return clients_->perform(operation);
   if (operation.kind != OperationKind::kRescue) return perform_on_member(operation);
   disks_.rescues().perform(operation, [&](const std::string& command, Outcome outcome) {

@@ -17,6 +17,8 @@ namespace {
 constexpr Duration kSurveyInterval = Duration::milliseconds(50);
 // Smaller entries count only by their number.
 constexpr std::size_t kLargeBytes = 4 << 10;
+// A member refuses a listener for this long after the operator has sent it away.
+constexpr Duration kSentAwayTime = Duration::seconds(60);
 // Links that lose or damage more of their frames than this allow no bound.
 constexpr std::int64_t kHarmedPpmMax = 50'000;
 
@@ -53,6 +55,11 @@ void RecoveryWatch::on_fault(const sim::FaultNote& note) {
   disturb();
   // A clock that jumps makes timeouts expire, also those of connections.
   if (note.fault.kind == sim::FaultKind::kJump) unsteady_at_ = note.at;
+}
+
+void RecoveryWatch::on_operation(const Operation& operation) {
+  if (operation.kind == OperationKind::kSteerListeners)
+    sent_away_until_ = context_.world.now() + context_.options.clients.bound + kSentAwayTime;
 }
 
 bool RecoveryWatch::has_delayed_frames() const {
@@ -204,7 +211,7 @@ void RecoveryWatch::look() {
                       voters_.contains(*leader_) && has_quorum(voters_, leader_);
   const bool elects = context_.options.elections == Elections::kByElector;
   const bool is_noisy =
-      has_noise() && network.loss_ppm + network.corrupt_ppm + network.tail_ppm > 0;
+      has_noise() && (network.loss_ppm + network.corrupt_ppm > 0 || longest_delay() > Duration());
   if (!is_led || !elects || is_noisy) unsteady_at_ = now;
   if (is_hindered) {
     unreachable_at_ = now;
@@ -259,6 +266,7 @@ void RecoveryWatch::look_at_leader(NodeId leader) {
 // A listener may keep an upstream that is slow, and listeners that it cannot reach may take all
 // places at the machines that it can.  The operator may also have restricted its upstreams.
 bool RecoveryWatch::can_be_fed(NodeId listener) const {
+  if (context_.world.now() < sent_away_until_) return false;
   const sim::NodeSet beyond = running_ - linked_to(listener, sound_);
   if (!node(listener).listener().upstreams().empty())
     return beyond.empty() &&
@@ -286,9 +294,18 @@ void RecoveryWatch::await_position(Ailment ailment, NodeId id, Position goal) {
 
 void RecoveryWatch::suffer(Ailment ailment, NodeId id, Position goal) {
   const Instant now = context_.world.now();
-  Episode& episode =
-      episodes_.try_emplace({ailment, id}, Episode{now, Duration(), goal, now}).first->second;
+  const auto [found, is_new] =
+      episodes_.try_emplace({ailment, id}, Episode{now, Duration(), goal, now});
+  Episode& episode = found->second;
   episode.seen = now;
+  // Unlike TCP, the network of a run without clients loses frames and keeps the connection.  For a
+  // listener that waits for such a frame, the fault lasts until it asks again.
+  if (ailment == Ailment::kListenerLag && context_.options.clients.on == 0) {
+    if (is_new) episode.bytes_sent = bytes_sent_by(id);
+    if (episode.bytes_sent == bytes_sent_by(id))
+      episode.bound =
+          std::max(episode.bound, now - episode.since + bound_of(ailment, id, episode.goal));
+  }
   episode.bound = std::max(episode.bound, bound_of(ailment, id, episode.goal));
   const auto kind = static_cast<std::size_t>(ailment);
   const std::int64_t percent = (now - episode.since).ns() * 100 / episode.bound.ns();
@@ -315,6 +332,24 @@ std::vector<std::string> RecoveryWatch::meters() const {
 }
 
 // --- The bounds.
+
+std::uint64_t RecoveryWatch::bytes_sent_by(NodeId id) const {
+  std::uint64_t bytes = 0;
+  for (const NodeId to : context_.machines.members())
+    bytes += to == id ? 0 : context_.world.bytes_sent(id, to);
+  return bytes;
+}
+
+// Returns the longest time by which chance delays a frame.  On a link that keeps the order of its
+// frames, a late duplicate delays those behind it.  Connections have no duplicates.
+Duration RecoveryWatch::longest_delay() const {
+  const sim::NetworkOptions& network = context_.world.options().network;
+  const bool has_duplicates = network.in_order != 0 && context_.options.clients.on == 0;
+  const std::int64_t tail =
+      network.tail_ppm == 0 ? 0 : std::int64_t{1} << network.tail_doublings_max;
+  return sim::round_trip_of(network) * tail +
+         (has_duplicates ? network.duplicate_delay_max : Duration());
+}
 
 // A *turn* is a round trip, and two jobs in each queue of a disk.
 Duration RecoveryWatch::turn() const {
@@ -352,7 +387,8 @@ Duration RecoveryWatch::bound_of(Ailment ailment, NodeId id, Position goal) cons
   const ClusterOptions& o = context_.options;
   const sim::WorldOptions& world = context_.world.options();
   const sim::NetworkOptions& network = world.network;
-  const Duration trip = turn();
+  const bool is_held_up = has_noise() && network.in_order != 0;
+  const Duration trip = turn() + (is_held_up ? longest_delay() : Duration());
   // A frame or a call that was lost just before the change is repeated after the longest pause.
   Duration retry = o.resend_max + o.backoff * 2 + trip * 4;
   if (o.clients.on != 0) {
@@ -364,8 +400,8 @@ Duration RecoveryWatch::bound_of(Ailment ailment, NodeId id, Position goal) cons
   Duration chance = (world.disk.commit.base + world.disk.commit.spread + world.disk.bulk.base +
                      world.disk.bulk.spread) *
                     (std::int64_t{1} << world.disk.commit.tail_doublings_max);
-  if (has_noise() && network.tail_ppm != 0)
-    chance = chance + sim::round_trip_of(network) * (std::int64_t{1} << network.tail_doublings_max);
+  if (has_noise() || network.in_order != 0)
+    chance = chance + longest_delay() + network.release_spread;
   // In the worst case, each position that a machine lacks takes a request of its own.
   Position least = id == NodeId{} ? Position::max() : learned_end(node(id));
   Position most = goal;

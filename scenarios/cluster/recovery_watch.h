@@ -18,6 +18,7 @@
 
 #include "scenarios/cluster/machines/cluster_context.h"
 #include "scenarios/cluster/machines/disk_damage.h"
+#include "scenarios/plan/operations.h"
 
 namespace holdfast::scenarios {
 
@@ -34,6 +35,7 @@ class RecoveryWatch {
   void disturb();
 
   void on_fault(const sim::FaultNote& note);
+  void on_operation(const Operation& operation);
   void on_event(const sim::TraceEvent& event);
 
   // Call after each event of the world.  It schedules nothing, and so leaves the run as it is.
@@ -76,6 +78,8 @@ class RecoveryWatch {
     // For an ailment that ends at a position of the log: that position.
     Position goal;
     Instant seen;
+    // What the machine had sent at `since`.
+    std::uint64_t bytes_sent = 0;
   };
 
   const Node& node(NodeId id) const { return *context_.machines.node(id); }
@@ -92,6 +96,8 @@ class RecoveryWatch {
   void await_position(Ailment ailment, NodeId id, Position goal);
   void suffer(Ailment ailment, NodeId id, Position goal = {});
   Duration bound_of(Ailment ailment, NodeId id, Position goal) const;
+  std::uint64_t bytes_sent_by(NodeId id) const;
+  Duration longest_delay() const;
   Duration turn() const;
   Duration time_for_bytes_left() const;
   bool has_noise() const;
@@ -115,6 +121,8 @@ class RecoveryWatch {
   // The sizes of the large entries, by position.
   std::map<Position, std::size_t> large_;
   Instant unreachable_at_;
+  // Until then, members may refuse a listener that the operator has sent away.
+  Instant sent_away_until_;
   // When a coordinator last had a reason to lose its role.
   Instant unsteady_at_;
 };
