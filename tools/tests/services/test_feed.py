@@ -1,4 +1,4 @@
-"""`holdfast changes` follows the example `queue` (docs/program/feed.md)."""
+"""`holdfast changes` follows the example `kv` (docs/program/feed.md)."""
 
 import contextlib
 import json
@@ -16,9 +16,9 @@ pytestmark = pytest.mark.real
 
 
 @pytest.fixture
-def queue(programs, tmp_path):
+def store(programs, tmp_path):
     cluster = Wardens(programs, tmp_path)
-    cluster.program = programs.parent / "test/test_queue"
+    cluster.program = programs.parent / "test/kv"
     try:
         yield cluster.found()
     finally:
@@ -26,85 +26,85 @@ def queue(programs, tmp_path):
         end_members(tmp_path)
 
 
-def line_of(queue, *flags):
-    return queue.line("changes", *flags, "--config", "w/client", f"--deadline={PATIENCE}s")
+def line_of(store, *flags):
+    return store.line("changes", *flags, "--config", "w/client", f"--deadline={PATIENCE}s")
 
 
 @contextlib.contextmanager
-def following(queue, *flags):
-    with subprocess.Popen(line_of(queue, *flags), stdout=subprocess.PIPE, text=True,
-                          cwd=queue.folder) as process:
+def following(store, *flags):
+    with subprocess.Popen(line_of(store, *flags), stdout=subprocess.PIPE, text=True,
+                          cwd=store.folder) as process:
         try:
             yield process.stdout.readline
         finally:
             process.kill()
 
 
-def dump(queue):
+def dump(store):
     """The events of the state, and the position from which to go on."""
-    done = subprocess.run(line_of(queue, "--dump", "--json"), capture_output=True, text=True,
-                          cwd=queue.folder, check=True)
+    done = subprocess.run(line_of(store, "--dump", "--json"), capture_output=True, text=True,
+                          cwd=store.folder, check=True)
     events = [json.loads(line)["text"] for line in done.stdout.splitlines()]
     return events, int(done.stderr.split("--from")[1])
 
 
-def add(queue, text):
-    (queue.folder / "command").write_text(f"add {text}")
-    return int(queue.run("submit", "--file", "command"))
+def put(store, key, value="v"):
+    """The position of the command, and its event."""
+    (store.folder / "command").write_text(f"put {key} {value}")
+    position = int(store.run("submit", "--file", "command").split()[1])
+    return position, f"put {key} {position} {value}"
 
 
-def truncate_past(queue, position):
-    queue.run("service", "snapshot")
-    queue.wait(lambda: all(queue.status(member)["begin"] > position for member in MEMBERS),
+def truncate_past(store, position):
+    store.run("service", "snapshot")
+    store.wait(lambda: all(store.status(member)["begin"] > position for member in MEMBERS),
                "the log is truncated")
 
 
-def test_events_outlast_snapshots_and_restarts(queue):
-    first = add(queue, "paint")
-    assert dump(queue) == ([f"waiting {first} paint"], first + 1)
-    truncate_past(queue, first)
-    with following(queue) as next_line:
-        assert next_line() == f"{first}\twaiting {first} paint\n"
+def test_events_outlast_snapshots_and_restarts(store):
+    first, event = put(store, "first")
+    assert dump(store) == ([event], first + 1)
+    truncate_past(store, first)
+    with following(store) as next_line:
+        assert next_line() == f"{first}\t{event}\n"
         for member in MEMBERS:
-            queue.kill(member)
-            job = add(queue, member)
-            assert next_line() == f"{job}\twaiting {job} {member}\n"
-            queue.launch(member)
-            queue.await_ready(member)
-    with following(queue, "--from", first) as next_line:
-        assert next_line() == f"{first}\twaiting {first} paint\n"
-    assert "excludes" in queue.run("changes", "--dump", "--from", 1, code=USAGE)
+            store.kill(member)
+            position, later = put(store, member)
+            assert next_line() == f"{position}\t{later}\n"
+            store.launch(member)
+            store.await_ready(member)
+    with following(store, "--from", first) as next_line:
+        assert next_line() == f"{first}\t{event}\n"
+    assert "excludes" in store.run("changes", "--dump", "--from", 1, code=USAGE)
 
 
-def test_a_hold_keeps_events_beyond_the_usual_limit(queue):
-    first = add(queue, "paint")
-    truncate_past(queue, first)
-    queue.run("retention", "hold", "reader", "--from", first)
-    large = "x" * 1_000_000
-    jobs = [add(queue, large) for _ in range(17)]
-    with following(queue, "--from", first) as next_line:
-        assert next_line() == f"{first}\twaiting {first} paint\n"
+def test_a_hold_keeps_events_beyond_the_usual_limit(store):
+    first, event = put(store, "first")
+    truncate_past(store, first)
+    store.run("retention", "hold", "reader", "--from", first)
+    large = [put(store, f"large{number:02}", "x" * 1_000_000)[1] for number in range(17)]
+    with following(store, "--from", first) as next_line:
+        assert next_line() == f"{first}\t{event}\n"
 
-    queue.run("retention", "release", "reader")
-    last = add(queue, "last")
-    queue.wait(lambda: all(queue.status(member)["service"]["next"] > last for member in MEMBERS),
+    store.run("retention", "release", "reader")
+    last, last_event = put(store, "last")
+    store.wait(lambda: all(store.status(member)["service"]["next"] > last for member in MEMBERS),
                "all members have applied the last command")
-    assert "start again with a dump" in queue.run("changes", "--from", first, code=REFUSED)
-    events, _ = dump(queue)
-    assert events[1:] == [f"waiting {job} {large}" for job in jobs] + [f"waiting {last} last"]
+    assert "start again with a dump" in store.run("changes", "--from", first, code=REFUSED)
+    assert dump(store) == ([event, *large, last_event], last + 1)
 
 
-def test_a_consumer_learns_of_a_restore_even_after_another(queue):
-    kept = add(queue, "kept")
-    queue.run("backup", "--output", "first.backup")
-    lost = add(queue, "lost")
-    queue.restore("--input", "first.backup")
-    later = add(queue, "later")
-    assert "lost in a restore" in queue.run("changes", "--from", lost + 1, code=REFUSED)
+def test_a_consumer_learns_of_a_restore_even_after_another(store):
+    kept, _ = put(store, "kept")
+    store.run("backup", "--output", "first.backup")
+    lost, _ = put(store, "lost")
+    store.restore("--input", "first.backup")
+    later, event = put(store, "later")
+    assert "lost in a restore" in store.run("changes", "--from", lost + 1, code=REFUSED)
 
-    truncate_past(queue, later)
-    queue.run("backup", "--output", "second.backup")
-    queue.restore("--input", "second.backup")
-    assert "lost in a restore" in queue.run("changes", "--from", lost + 1, code=REFUSED)
-    with following(queue, "--from", kept + 1) as next_line:
-        assert next_line() == f"{later}\twaiting {later} later\n"
+    truncate_past(store, later)
+    store.run("backup", "--output", "second.backup")
+    store.restore("--input", "second.backup")
+    assert "lost in a restore" in store.run("changes", "--from", lost + 1, code=REFUSED)
+    with following(store, "--from", kept + 1) as next_line:
+        assert next_line() == f"{later}\t{event}\n"
