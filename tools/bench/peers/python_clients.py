@@ -123,10 +123,11 @@ def compare(arguments: argparse.Namespace) -> None:
         clients = holdfast_clients(cluster, stack) | etcd_clients(cluster, stack)
         rounds = [[measure(arguments.seconds) for measure in clients.values()]
                   for _ in range(arguments.rounds)]
-    rates = {}
+    rates: dict[str, float] = {}
     print(f"{'client':32} {'appends/s':>10} {'processor µs each':>18}")
     for name, results in zip(clients, zip(*rounds)):
-        rates[name], cost = map(statistics.median, zip(*results))
+        rates[name] = statistics.median(rate for rate, _ in results)
+        cost: float = statistics.median(each for _, each in results)
         print(f"{name:32} {rates[name]:10,.0f} {1e6 * cost:18.1f}")
     slower = min(rate for name, rate in rates.items() if name.endswith("append_many"))
     share = slower / rates["C++ AppendStream"]

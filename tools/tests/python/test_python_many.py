@@ -57,7 +57,8 @@ def test_commands_are_applied_once_under_faults(machines):
 def test_each_entry_has_its_own_outcome(machines):
     links = machines.links()
     machines.found_log()
-    client, witness = machines.client(silence=LONG), machines.client_at(3, follow_members=False)
+    client, witness = (machines.client_at(member, follow_members=False, silence=LONG)
+                       for member in (1, 3))
     assert client.append_many([]) == []
     # The numbers need two batches, and so do the large entries.
     entries = [b"%d" % number for number in range(4100)] + [bytes(700_000)] * 2
