@@ -205,7 +205,12 @@ void ClusterClients::on_event(const Node& node, const sim::TraceEvent& event) {
     access_ = list.access;
     if (std::exchange(listed_, list.members) != list.members) listed_at_ = event.at;
   }
-  if (judge_set_.settings() != nullptr) judge_set_.settings()->adopted(event.node, list);
+  // Founders that began in different formats have different first lists, of which none is chosen.
+  const bool is_disputed = list.version == 1 &&
+                           host_.options.first_format_of(NodeId{1}) == kNewestFormat &&
+                           host_.options.first_format != kNewestFormat;
+  if (judge_set_.settings() != nullptr && !is_disputed)
+    judge_set_.settings()->adopted(event.node, list);
   check_clocks_of(host_.membership.lists_in_use().front().members);
 }
 
