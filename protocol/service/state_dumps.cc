@@ -29,6 +29,9 @@ StateDumps::Result StateDumps::page(const DumpRequest& request, Instant deadline
                         "function, or read the changes from position 0");
   }
   if (request.offset == 0) return first_page(deadline);
+  // Two consumers may have equal dumps, and a request does not say whose it is.
+  for (Made& same : made_)
+    if (same.hash == request.hash) same.read_at = setup_.now();
   const auto made = std::ranges::find(made_, request.hash, &Made::hash);
   if (made != made_.end() && request.offset < made->events.size())
     return page_of(made, request.offset);
