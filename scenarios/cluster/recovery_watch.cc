@@ -97,13 +97,14 @@ void RecoveryWatch::on_event(const sim::TraceEvent& event) {
     unsteady_at_ = event.at;
   } else if (kind == EventKind::kSteppedDown && leader_ == event.node) {
     const auto reason = static_cast<Failure>(event.words.begin()[1]);
-    const Duration calm = event.at - std::exchange(unsteady_at_, event.at);
+    const Duration calm = event.at - unsteady_at_;
+    if (reason == Failure::kHandedOver) unsteady_at_ = event.at;
     if (reason == Failure::kHandedOver || calm <= bound_of(Ailment::kNoCoordinator, {}, {}) ||
         context_.excuse.is_given())
       return;
     context_.judges.object(properties::kSteady,
                            event.node,
-                           "this coordinator steps down, although it has had a sound quorum for " +
+                           "this coordinator steps down, although it has had no reason for " +
                                sim::format_duration(calm));
   }
 }
@@ -212,7 +213,9 @@ void RecoveryWatch::look() {
   const bool elects = context_.options.elections == Elections::kByElector;
   const bool is_noisy =
       has_noise() && (network.loss_ppm + network.corrupt_ppm > 0 || longest_delay() > Duration());
-  if (!is_led || !elects || is_noisy) unsteady_at_ = now;
+  // A time without a coordinator is no reason for a further election, unless the world has changed.
+  const bool is_calm = leader_ ? is_led : !is_hindered && marked_at_ != now && has_quorum(voters_);
+  if (!is_calm || !elects || is_noisy) unsteady_at_ = now;
   if (is_hindered) {
     unreachable_at_ = now;
     return episodes_.clear();
