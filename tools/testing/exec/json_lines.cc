@@ -19,6 +19,9 @@ using testing::Role;
 
 // A client that never sleeps would make millions of calls, because computing takes no time.
 constexpr std::size_t kOwnCallsMax = 50'000;
+// The checks judge each key alone, so without such a read they would pass a server that keeps
+// nothing.
+constexpr const char* kReadsWritten = "the client reads a key that it has written";
 
 // Returns no object if the line is none.  Deep values are refused, because the library copies and
 // prints them recursively.
@@ -125,6 +128,7 @@ class JsonLines final : public posix::LineReader {
       if (!written_.emplace(call.key, text_of(line["value"])).second)
         return "writes a value to its key again.  The check needs unique values, also after a "
                "restart of the client; use random ones";
+      findings_.count_goal(kReadsWritten, 0);
     }
     const auto [open, is_new] = open_[machine].try_emplace(line["process"].dump(), call);
     if (!is_new)
@@ -148,6 +152,9 @@ class JsonLines final : public posix::LineReader {
       const bool is_list = value.is_array() && std::all_of(value.begin(), value.end(), is_plain);
       if (!has_value || !(value.is_null() || is_plain(value) || is_list))
         return "ends a read without a \"value\" that is null, a written value or a list of those";
+      const auto first = written_.lower_bound({call.key, ""});
+      if (first != written_.end() && first->first == call.key)
+        findings_.count_goal(kReadsWritten, 1);
     }
     if (type == "ok") call.returns(has_value ? value.dump() : "");
     if (type == "fail") call.returns(std::nullopt);

@@ -12,7 +12,7 @@ holdfast_layer(posix
     kernel/files/disk_file.h
     kernel/files/file_calls.h kernel/files/inode.h kernel/files/mappings.h kernel/files/name_calls.h
     kernel/files/paths.h kernel/files/real_files.h kernel/files/system_files.h
-    kernel/netlink.h kernel/socket_options.h kernel/unix_socket.h kernel/unix_socket_calls.h
+    kernel/netlink.h kernel/socket_options.h kernel/unix_socket.h kernel/files/unix_socket_calls.h
     kernel/hosts.h kernel/shared_heap.h kernel/files/memory_folder.h kernel/files/segments.h
   SOURCES durability.cc kernel.cc launcher.cc loader.cc machine_process.cc process_calls.cc program_subject.cc
     remote_files.cc remote_process.cc kernel/call_names.cc kernel/channel.cc kernel/descriptors.cc kernel/elf_file.cc
@@ -22,7 +22,7 @@ holdfast_layer(posix
     kernel/files/file_calls.cc
     kernel/files/inode.cc kernel/files/mappings.cc kernel/files/name_calls.cc kernel/files/paths.cc
     kernel/files/real_files.cc kernel/files/system_files.cc
-    kernel/netlink.cc kernel/socket_options.cc kernel/unix_socket.cc kernel/unix_socket_calls.cc
+    kernel/netlink.cc kernel/socket_options.cc kernel/unix_socket.cc kernel/files/unix_socket_calls.cc
     kernel/hosts.cc kernel/shared_heap.cc kernel/files/memory_folder.cc kernel/files/segments.cc
     first_disks.cc program_plans.cc program_story.cc server_run.cc strikes.cc kernel/line_file.cc
   DEPS sim_own

@@ -74,10 +74,13 @@ DiskMaker::DiskMaker(const testing::Program& program,
 bool DiskMaker::allows(testing::NodeContext& context, const Message& output) {
   using enum Message::Kind;
   const bool is_filled = output.kind == kLine && output.text == kDiskIsFilled;
+  // Only a seed can judge an assertion.
+  const bool is_assertion =
+      output.kind == kLine && output.numbers[0] == static_cast<int>(LineSource::kAssertions);
   if (is_filled) {
     disks_.copies.try_emplace(context.self(), disk_of(context));
     disks_.took = std::max(disks_.took, recorder_.now() - Instant());
-  } else if (output.kind != kSend && output.kind != kExit) {
+  } else if (output.kind != kSend && output.kind != kExit && !is_assertion) {
     return true;
   }
   if (--nodes_left_ == 0) end_run();

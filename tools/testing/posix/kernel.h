@@ -10,11 +10,11 @@
 #include "tools/testing/posix/kernel/files/file_calls.h"
 #include "tools/testing/posix/kernel/files/name_calls.h"
 #include "tools/testing/posix/kernel/files/segments.h"
+#include "tools/testing/posix/kernel/files/unix_socket_calls.h"
 #include "tools/testing/posix/kernel/polling.h"
 #include "tools/testing/posix/kernel/socket_calls.h"
 #include "tools/testing/posix/kernel/spin_watch.h"
 #include "tools/testing/posix/kernel/traps.h"
-#include "tools/testing/posix/kernel/unix_socket_calls.h"
 #include "tools/testing/posix/process_calls.h"
 
 namespace holdfast::posix {

@@ -119,6 +119,8 @@ GET = line("invoke", f="get", key="k")
     ((PUT, line("ok"), GET, line("ok", value="$n")), 0, "passed"),
     ((PUT, line("ok"), GET, line("ok", value=1)), 12, r'returned "<1>", but only "<2>"'),
     ((PUT, line("info"), GET, line("ok", value=None)), 11, "success of the call 'put'"),
+    ((PUT, line("ok"), line("invoke", f="get", key="other"), line("ok", value=None)), 15,
+     "reads a key that it has written"),
     (("hello",), 10, "is no JSON object"),
     ((line("ok"),), 10, "has none; print an"),
     ((PUT, GET), 10, "before the last one of its"),
@@ -247,6 +249,13 @@ def test_assertions_of_a_server_count(simulator, text, exit_code, words):
         exec sleep 1d""", "server")
     text = f'calls_max = 10\nfaults = ["disk_errors"]\n{ACT}[nodes]\nrun = ["./server"]'
     assert re.search(words, play(simulator, text, *seeds(2, "--no-shrink"), exit_code=exit_code))
+
+
+def test_assertions_of_the_first_commands_count(simulator):
+    failed = assertion("always", False, True, False)
+    script(simulator, f"echo '{failed}' >> $ANTITHESIS_SDK_LOCAL_OUTPUT", "make")
+    text = f'faults = []\n{ACT}[nodes]\nfirst = ["./make"]\nrun = ["sleep", "1d"]'
+    assert "not always: the sums agree" in play(simulator, text, exit_code=12)
 
 
 def test_aimed_crashes_hit_a_short_moment(simulator):

@@ -74,9 +74,10 @@ std::optional<RealFiles::Found> RealFiles::find(const std::string& path) const {
   if (!real_path || ::stat(real_path->c_str(), &status) != 0) return std::nullopt;
   if (!S_ISREG(status.st_mode) && !S_ISDIR(status.st_mode)) return std::nullopt;
   // Real files have the time 0, so that a run is the same in every copy of them.  But Python uses
-  // its compiled modules only if their sources have the right time.  A compiled module contains
-  // that time, and so its hash covers it.
-  const std::int64_t seconds = path.ends_with(".py") ? status.st_mtim.tv_sec : 0;
+  // its compiled modules only if their sources have the right time.  Only packages keep that
+  // time in every copy.
+  const bool is_packaged_module = path.ends_with(".py") && real_path->starts_with("/usr/");
+  const std::int64_t seconds = is_packaged_module ? status.st_mtim.tv_sec : 0;
   return Found{{.number = hash_bytes(path) >> 1,
                 .mode = status.st_mode & (S_IFMT | 0777),
                 .modified_ns = Duration::seconds(seconds).ns()},

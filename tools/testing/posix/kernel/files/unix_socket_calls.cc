@@ -1,4 +1,4 @@
-#include "tools/testing/posix/kernel/unix_socket_calls.h"
+#include "tools/testing/posix/kernel/files/unix_socket_calls.h"
 
 #include <sys/syscall.h>
 #include <sys/un.h>
