@@ -8,6 +8,30 @@
 #include "protocol/client/append_many.h"
 
 namespace holdfast::protocol_server {
+namespace {
+
+// Returns the order of a request to the member that begins with the entry at `index`.  An order
+// only makes the coordinator refuse entries (appends.cc), so a wrong one cannot harm the log.
+StreamOrder stream_order_at(const RpcAppends& request, std::size_t index) {
+  const IdempotencyKey key = request.entries[index].key;
+  if (request.last_sequence == 0 || key == IdempotencyKey{} || key.sequence > request.last_sequence)
+    return {};
+  return {.follows = index == 0 ? IdempotencyKey{} : request.entries[index - 1].key,
+          .last_sequence = request.last_sequence};
+}
+
+// Returns true if the order of `packed` is also that of the entry at `index`.  The coordinator
+// checks `last_sequence` only for keys that continue the first key of a request.
+bool shares_stream_order(const AppendRequest& packed,
+                         const RpcAppends& request,
+                         std::size_t index) {
+  const StreamOrder own = stream_order_at(request, index);
+  if (own.last_sequence != packed.order.last_sequence) return false;
+  const IdempotencyKey next{packed.key.client, packed.key.sequence + packed.count()};
+  return own == StreamOrder{} || request.entries[index].key == next;
+}
+
+}  // namespace
 
 RpcStreamLoad RpcStreamLoad::of(const RpcAppends& request) {
   RpcStreamLoad load{.requests = 1, .entries = request.entries.size()};
@@ -56,16 +80,21 @@ RpcAppendStreamCall::Batch& RpcAppendStreamCall::seek(Place& place) {
   return batches_[place.batch - first_batch_];
 }
 
-// Entries of consecutive request messages share a request to the member if their timeouts agree.
+// Entries of consecutive request messages share a request to the member if their timeouts and
+// their orders agree.
 void RpcAppendStreamCall::hand_on() {
   while (may_hand_on()) {
     RpcAppends& request = seek(next_).request;
     const Place first = next_;
+    const StreamOrder order = stream_order_at(request, next_.index);
     AppendPack pack(std::move(request.entries[next_.index]));
+    pack.request().order = order;
     const auto add_next = [&] {
       RpcAppends& later = seek(next_).request;
       AppendRequest& next = later.entries[next_.index];
-      if (later.timeout != request.timeout || !pack.add(next.entry, next.key, next.after))
+      if (later.timeout != request.timeout ||
+          !shares_stream_order(pack.request(), later, next_.index) ||
+          !pack.add(next.entry, next.key, next.after))
         return false;
       next.entry = nullptr;
       return true;

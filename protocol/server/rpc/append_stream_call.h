@@ -20,6 +20,8 @@ struct RpcAppends {
   std::vector<AppendRequest> entries;
   // The timeout of each entry; 0 means the default.
   Duration timeout;
+  // StreamOrder::last_sequence for the entries; 0 means that the request has no StreamOrder.
+  std::uint64_t last_sequence = 0;
 };
 
 using RpcAppended = AppendOutcome;

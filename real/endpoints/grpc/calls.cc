@@ -194,7 +194,9 @@ void AppendStreamCall::OnReadDone(bool ok) {
   if (ok && !refusal) refusal = parse_payload(incoming_, config(), request);
   // `is_reading_` stays true after the last message, so that no further read starts.
   if (!ok || refusal) return post([this, refusal] { stop_reading(refusal); });
-  RpcAppends appends{.entries = {}, .timeout = Duration::milliseconds(request.patience_ms())};
+  RpcAppends appends{.entries = {},
+                     .timeout = Duration::milliseconds(request.patience_ms()),
+                     .last_sequence = request.last_sequence()};
   appends.entries.reserve(static_cast<std::size_t>(request.entries_size()));
   for (v1::AppendRequest& entry : *request.mutable_entries())
     appends.entries.push_back(request_of(std::move(entry)));

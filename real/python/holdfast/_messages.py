@@ -17,7 +17,7 @@ FIELDS: dict[str, dict[int, str]] = {
     "Key": {1: "uint64 client", 2: "uint64 sequence"},
     "AppendRequest": {1: "bytes entry", 2: "Key key", 3: "optional uint64 after"},
     "AppendResponse": {1: "uint64 position"},
-    "AppendStreamRequest": {1: "repeated AppendRequest entries"},
+    "AppendStreamRequest": {1: "repeated AppendRequest entries", 3: "uint64 last_sequence"},
     "AppendResult": {1: "uint64 position", 2: "Failure failure"},
     "AppendStreamResponse": {1: "repeated AppendResult results"},
     "SubmitRequest": {1: "bytes command", 2: "Key key", 3: "optional uint64 after"},

@@ -25,12 +25,15 @@ _UNKNOWN_MAX = 1024
 class _Write:
     """One append or command.  Its `outcome` is None, and then a position, an Answer or an Error."""
 
-    __slots__ = ("data", "key", "after", "may_have_written", "outcome")
+    __slots__ = ("data", "key", "after", "last_sequence", "may_have_written", "outcome")
 
-    def __init__(self, data: bytes, key: tuple[int, int], after: int | None) -> None:
+    def __init__(self, data: bytes, key: tuple[int, int], after: int | None,
+                 last_sequence: int) -> None:
         self.data = data
         self.key = key
         self.after: Any = after
+        # AppendStreamRequest.last_sequence, which all writes of a batch share.
+        self.last_sequence = last_sequence
         # The caller passes `after` only to repeat a write whose outcome is unknown.
         self.may_have_written = after is not None
         self.outcome: Any = None
@@ -78,9 +81,16 @@ def _send_commands(call: Call, writes: list[_Write]) -> Steps[list[Any]]:
             for each in responses]
 
 
+def _failure_of_entry(failure: Any) -> Failed:
+    if failure.kind == "missing" and not failure.HasField("position"):
+        # It is not this entry's turn yet.  As after an overload, it is sent again after a pause.
+        return Failed("overloaded", failure.text)
+    return Failed.sent(failure)
+
+
 def _send_entries(call: Call, writes: list[_Write]) -> Steps[list[Any]]:
     """The stream has one request.  A second one could succeed although the first has failed."""
-    request = request_of("AppendStream", {})
+    request = request_of("AppendStream", {"last_sequence": writes[0].last_sequence})
     add = request.entries.add
     for write in writes:
         entry = add()
@@ -90,7 +100,7 @@ def _send_entries(call: Call, writes: list[_Write]) -> Steps[list[Any]]:
     (response,) = yield from _send(call, [request])
     if isinstance(response, Failed):
         raise response
-    return [Failed.sent(each.failure) if each.HasField("failure") else each.position
+    return [_failure_of_entry(each.failure) if each.HasField("failure") else each.position
             for each in response.results]
 
 
@@ -163,6 +173,13 @@ def _batches(data: list[bytes], count_max: int) -> Iterator[slice]:
         start = end
 
 
+def _last_sequence(keys: Sequence[tuple[int, int]]) -> int:
+    """Returns 0 unless the keys are consecutive, because others may use the numbers in between."""
+    client, first = keys[0]
+    run = list(zip(itertools.repeat(client), range(first, first + len(keys))))
+    return run[-1][1] if list(keys) == run else 0
+
+
 class Writer:
     """What the writes of one client share."""
 
@@ -188,7 +205,8 @@ class Writer:
         error: Error | None = None
         for batch in _batches(data, kind.batch_max):
             own = keys[batch] if keys else self._draw_keys(kind, batch.stop - batch.start)
-            writes = list(map(_Write, data[batch], own, itertools.repeat(after)))
+            writes = list(map(_Write, data[batch], own, itertools.repeat(after),
+                              itertools.repeat(_last_sequence(own))))
             if error:
                 for write in writes:
                     write.fail(error)
@@ -242,7 +260,7 @@ def require_success(outcomes: list[Any]) -> None:
 
 
 def require_order(positions: list[Any]) -> None:
-    """A coordinator that dies may lose an entry and keep later ones.  The repeat then adds it."""
+    """The cluster keeps the order of repeated entries only if their keys are consecutive."""
     if positions != sorted(positions):
         raise Incomplete("all entries are in the log, but a repeat has put some of them behind "
                          "later ones; `outcomes` has their positions", positions)
