@@ -53,9 +53,11 @@ class Calls:
         return positions
 
     def submit_many(self, commands: Iterable[bytes], *, keys: Iterable[Key] | None = None,
-                    after: int | None = None, batch_timeout: float = 10.0) -> Steps[list[Answer]]:
-        """Has the service apply each command once, in any order.  Returns the answer to each.
+                    after: int | None = None, any_order: bool = False,
+                    batch_timeout: float = 10.0) -> Steps[list[Answer]]:
+        """Has the service apply each command once, in order.  Returns the answer to each.
 
+        With `any_order` it is much faster, because no command waits for the one before it.
         It raises Incomplete if it fails after it may have written something.
         """
         data = list_of_bytes("commands", commands)
@@ -64,7 +66,8 @@ class Calls:
             raise ValueError("two of the `keys` have the same `client`, and a service keeps only "
                              "the last command of each; give each command a `client` of its own")
         call = self._call(Needs.COORDINATOR, "batch_timeout", batch_timeout)
-        answers = yield from self._writer.write(call, _writes.COMMANDS, data, own, after)
+        kind = _writes.COMMANDS if any_order else _writes.COMMANDS._replace(batch_max=1)
+        answers = yield from self._writer.write(call, kind, data, own, after)
         _writes.require_success(answers)
         return answers
 

@@ -96,9 +96,14 @@ def test_commands_are_applied_once_under_faults(machines):
     def submit(name):
         answers = client.submit_many([transfer(name), f"echo {name}".encode()], **WAIT)
         assert answers[0].data == b"1" and name.encode() in answers[1].data
+        assert answers[0].position < answers[1].position
+        answers = client.submit_many([transfer(f"{name}b"), b"echo b"], any_order=True, **WAIT)
+        assert answers[0].data == b"1"
 
     names = write_during_faults(machines, submit)
-    assert data_of(client.submit_many(map(transfer, range(70)), **WAIT)) == [b"1"] * 70
+    names = [*names, *(f"{name}b" for name in names)]
+    answers = client.submit_many(map(transfer, range(70)), any_order=True, **WAIT)
+    assert data_of(answers) == [b"1"] * 70
     applied = client.query(b"transfers", timeout=PATIENCE).data.decode().splitlines()
     assert sorted(applied) == sorted(f"{name} 1" for name in [*names, *range(70)])
 
