@@ -29,13 +29,17 @@ bool degrades(sim::FaultKind kind) {
   return std::ranges::count(kKinds, kind) != 0;
 }
 
-// Returns the longest time by which the fault delays a frame or a step.
-Duration delay_by(const sim::Fault& fault) {
-  if (fault.kind == sim::FaultKind::kClog) return fault.duration / 100 * fault.arg;
-  return fault.kind == sim::FaultKind::kSlow ? Duration::nanoseconds(fault.arg) : Duration();
-}
-
 }  // namespace
+
+// Returns the longest time by which a fault that begins at `now` delays a frame or a step.
+Duration FaultHistory::note_delay(const sim::Fault& fault, Instant now) {
+  if (fault.kind == sim::FaultKind::kSlow) return Duration::nanoseconds(fault.arg);
+  if (fault.kind != sim::FaultKind::kClog) return {};
+  if (now > clogs_.until) clogs_ = {now, now, 0};
+  clogs_.until = std::max(clogs_.until, now + fault.duration);
+  clogs_.percent = std::max(clogs_.percent, fault.arg);
+  return (clogs_.until - clogs_.since) / 100 * clogs_.percent;
+}
 
 template <typename Change>
 void FaultHistory::update(NodeId machine, Change change) {
@@ -54,13 +58,15 @@ void FaultHistory::on_fault(const sim::FaultNote& note) {
   // A fault of the kind kBridge splits the other machines into two sides that both reach
   // `note.node`, but not each other.  So it is recorded for all machines, which the id 0 means.
   const Instant until = note.at + note.fault.duration;
+  const Duration delay = note_delay(note.fault, note.at);
+  const Instant delays_until = (kind == sim::FaultKind::kClog ? clogs_.until : until) + delay;
   update(kind == sim::FaultKind::kBridge ? NodeId{} : note.node, [&](Machine& machine) {
     machine.fault_until = std::max(machine.fault_until, std::optional(until));
     if (kind == sim::FaultKind::kDiskFull || kind == sim::FaultKind::kDiskStall)
       machine.stuck_until = std::max(machine.stuck_until, until);
     if (!degrades(kind)) return;
-    machine.longest_delay = std::max(machine.longest_delay, delay_by(note.fault));
-    machine.degraded_until = std::max(machine.degraded_until, until + delay_by(note.fault));
+    machine.longest_delay = std::max(machine.longest_delay, delay);
+    machine.degraded_until = std::max(machine.degraded_until, delays_until);
   });
 }
 

@@ -48,9 +48,18 @@ class FaultHistory {
     Duration longest_delay;
   };
 
+  // Clogs that overlap on a link act as one, with the earliest start and the highest share.
+  struct Clogs {
+    Instant since;
+    Instant until;
+    std::int64_t percent = 0;
+  };
+
   template <typename Change>
   void update(NodeId machine, Change change);
+  Duration note_delay(const sim::Fault& fault, Instant now);
 
+  Clogs clogs_;
   std::vector<Machine> machines_;
   sim::NodeSet healed_;
 };
