@@ -173,7 +173,7 @@ INSTANTIATE_TEST_SUITE_P(
                       std::pair(Bug::kTickChanges, "tick(), the calls of save()"),
                       std::pair(Bug::kThrows, "apply() failed: stoi"),
                       std::pair(Bug::kEventMissing, "events_add_up"),
-                      std::pair(Bug::kEventFromUnsavedField, "just before, emit"),
+                      std::pair(Bug::kEventFromUnsavedField, ", emit \""),
                       std::pair(Bug::kCountNotRestored, "the counts of orders differ"),
                       std::pair(Bug::kOverdraws, "never_negative"),
                       std::pair(Bug::kChecksOutsideTheLog, "it was enough")));
