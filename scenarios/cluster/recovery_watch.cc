@@ -452,6 +452,10 @@ Duration RecoveryWatch::bound_of(Ailment ailment, NodeId id, Position goal) cons
       break;
     case Ailment::kListenerLag:
       bound = (fetch + o.recovery_pause * 2) * (o.newcomers + 1);
+      // Without automatic elections, a machine cannot tell that it is out of date, and accepts
+      // listeners.  A search has two rounds, and stays with each such machine for three replies.
+      if (o.elections != Elections::kByElector)
+        bound = bound + (o.chosen_interval * 2 + trip) * (2 * 3 * world.nodes);
       break;
     case Ailment::kNoVote:
       bound = o.recovery_deadline + o.recovery_pause * 4 + o.close_deadline + fetch * 2;
