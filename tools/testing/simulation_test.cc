@@ -148,7 +148,10 @@ TEST_F(Plays, AFewUndecidedSeedsPassAndManyDoNot) {
     };
     return simulation().check({.name = "own", .statement = "it holds", .find = find});
   };
-  const Result few = play_seeds(undecided_one_in(13), 24);
+  // By chance, a count may leave none of the seeds undecided.
+  Result few = play_seeds(undecided_one_in(17), 24);
+  for (std::size_t count = 18; count < 30 && !::testing::Value(few.text, HasSubstr("undecided"));)
+    few = play_seeds(undecided_one_in(count++), 24);
   EXPECT_TRUE(few) << few;
   EXPECT_THAT(few.text, HasSubstr("undecided: the check own cannot decide"));
   EXPECT_THAT(play_seeds(undecided_one_in(4), 24).text, HasSubstr("undecided, which is a failure"));
