@@ -1,5 +1,6 @@
 # Which file has which points, for `run --toward`.
-file(GLOB_RECURSE taking_points CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/protocol/*.cc)
+file(GLOB_RECURSE taking_points CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR}
+  ${PROJECT_SOURCE_DIR}/protocol/*.cc ${PROJECT_SOURCE_DIR}/storage/*.cc)
 list(FILTER taking_points EXCLUDE REGEX "_(test|bench|fuzz)\\.cc$")
 list(TRANSFORM taking_points PREPEND ${PROJECT_SOURCE_DIR}/ OUTPUT_VARIABLE read_for_points)
 set(generated ${CMAKE_CURRENT_BINARY_DIR}/generated)

@@ -26,7 +26,14 @@ TEST(Targets, EveryPointLiesInAFileWithOthersOrIsNamedHere) {
                       Point::kListenerFed,
                       Point::kFetchCut,
                       Point::kListMigrated,
-                      Point::kScrubbed};
+                      Point::kScrubbed,
+                      Point::kQueryProbed,
+                      Point::kQueryWithdrawn,
+                      Point::kRequestsFull,
+                      Point::kSearchFinds,
+                      Point::kSnapshotDiffers,
+                      Point::kVersionPassedOver,
+                      Point::kWaitingFrameLost};
   for (std::size_t i = 0; i < points().size(); ++i) {
     const auto point = static_cast<Point>(i);
     EXPECT_EQ(find_target(points()[i].name), Targets{point});
