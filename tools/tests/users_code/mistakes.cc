@@ -161,6 +161,10 @@ class Counter {
     metrics.counter("count_total", "", count_);
   }
 
+  void dump(holdfast::Dump& /*out*/) const { err_in("dump"); }
+
+  void check_state() const { err_in("check_state"); }
+
   void save(holdfast::Sink& out) const {
     err_in("save");
     if (count_ > 0) throw_at("save_throws");
