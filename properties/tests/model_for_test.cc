@@ -251,6 +251,9 @@ void Model::elect(Draw& draw) {
     if (!nodes_[voter].learned.empty())
       next = std::max(next, nodes_[voter].learned.rbegin()->first + 1);
   }
+  // An election settles every earlier append, so no vote outside the quorum may be chosen later.
+  for (const auto& node : nodes_)
+    if (!node.records.empty()) next = std::max(next, node.records.rbegin()->first + 1);
   adopt_begin(id, quorum);
   for (std::uint64_t p = nodes_[id].begin; p < next; ++p)
     if (p >= nodes_[id].begin && !nodes_[id].learned.contains(p)) fill(id, p, quorum);
