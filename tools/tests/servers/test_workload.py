@@ -119,8 +119,6 @@ GET = line("invoke", f="get", key="k")
     ((PUT, line("ok"), GET, line("ok", value="$n")), 0, "passed"),
     ((PUT, line("ok"), GET, line("ok", value=1)), 12, r'returned "<1>", but only "<2>"'),
     ((PUT, line("info"), GET, line("ok", value=None)), 11, "success of the call 'put'"),
-    ((PUT, line("ok"), line("invoke", f="get", key="other"), line("ok", value=None)), 15,
-     "reads a key that it has written"),
     (("hello",), 10, "is no JSON object"),
     ((line("ok"),), 10, "has none; print an"),
     ((PUT, GET), 10, "before the last one of its"),
@@ -132,6 +130,13 @@ def test_a_client_chooses_its_calls(simulator, lines, exit_code, words):
     script(simulator, own_client(*lines))
     text = 'check = "register"\n' + IDLE + OWN
     assert words in play(simulator, text, exit_code=exit_code)
+
+
+def test_a_client_must_read_what_it_has_written(simulator):
+    other = line("invoke", f="get", key="other")
+    script(simulator, own_client(PUT, line("ok"), other, line("ok", value=None)))
+    text = 'check = "register"\nfaults = []\n' + IDLE + OWN
+    assert "reads a key that it has written" in play(simulator, text, *seeds(1), exit_code=15)
 
 
 def test_each_check_sees_its_own_calls(simulator):
