@@ -10,6 +10,7 @@
 #include "sim/plan/text.h"
 
 #include "properties/liveness/recovery_time.h"
+#include "scenarios/cluster/sim_server.h"
 
 namespace holdfast::scenarios {
 namespace {
@@ -206,6 +207,9 @@ void RecoveryWatch::look() {
     // an earlier release.
     const properties::ReplicaView& view = context_.judges.facts().replica(id);
     is_hindered |= degraded.contains(id) && (view.elected || view.electing);
+    // Its late heartbeats keep them waiting even after it has stepped down.
+    if (running_.contains(id) && node(id).is_ready())
+      is_hindered |= node(id).coordinator() && degraded.contains(*node(id).coordinator());
     is_hindered |= world.up(id) && context_.machines.node(id) == nullptr;
   }
   const bool is_led = !is_hindered && leader_ && sound_.contains(*leader_) &&
@@ -271,6 +275,9 @@ void RecoveryWatch::look_at_leader(NodeId leader) {
 bool RecoveryWatch::can_be_fed(NodeId listener) const {
   if (context_.world.now() < sent_away_until_) return false;
   const sim::NodeSet beyond = running_ - linked_to(listener, sound_);
+  // Without connections, only the listener's own growing timeout ends its call of such a machine.
+  if (context_.options.clients.on == 0 && !(running_ - linked_to(listener, running_)).empty())
+    return false;
   if (!node(listener).listener().upstreams().empty())
     return beyond.empty() &&
            running_.size() == static_cast<int>(context_.machines.members().size());
@@ -363,7 +370,8 @@ Duration RecoveryWatch::turn() const {
 }
 
 // Returns the time that a link takes for the entries that one running machine has and another may
-// lack: the undecided ones, and the learned ones of the machine that is furthest behind.
+// lack: the undecided ones or those that wait for a link, and the learned ones of the machine that
+// is furthest behind.
 Duration RecoveryWatch::time_for_bytes_left() const {
   const sim::NetworkOptions& network = context_.world.options().network;
   if (network.bandwidth_kbit == 0) return {};
@@ -378,6 +386,10 @@ Duration RecoveryWatch::time_for_bytes_left() const {
     if (end <= image.voting_end()) {
       for (const Action& record : image.in_memory(end, image.voting_end()))
         bytes += size_of_entry(&record) + 64;
+    }
+    if (const SimServer* const server = context_.machines.running(id).server) {
+      for (const auto& [to, link] : server->links())
+        bytes = std::max<std::uint64_t>(bytes, link.queued_bytes);
     }
     open = std::max({open, bytes, std::uint64_t{node(id).window_bytes()}});
   });
@@ -416,7 +428,9 @@ Duration RecoveryWatch::bound_of(Ailment ailment, NodeId id, Position goal) cons
   });
   least = std::max(least, begin);
   const auto positions = static_cast<std::int64_t>(std::max(most, least).value - least.value);
-  const Duration work = (trip + o.fetch_pause) * positions + time_for_bytes_left() * 4;
+  // A link with a short queue drops the rest of a burst, which then waits for a repeat.
+  const Duration dropped = o.resend_max * 2 / network.queue_frames;
+  const Duration work = (trip + o.fetch_pause + dropped) * positions + time_for_bytes_left() * 4;
   const Duration silence = o.election_timeout * 2 + o.heartbeat_interval * 2;
   const Duration election = silence * 4 + retry * 2 + trip * 24 + work;
   // A catch-up gets only a share of the time.  Its timeout doubles until replies arrive in time.

@@ -171,6 +171,8 @@ class SimServer final : private protocol_link::Journal,
   // that it really has.
   void hide_id() { ports_.hide_id(true); }
 
+  std::map<NodeId, protocol_link::LinkState> links() const { return mesh_.links(); }
+
   // Returns the address at which this member is connected to `member`.
   std::optional<protocol_link::Address> reached_at(NodeId member) const {
     return mesh_.reached_at(member);
