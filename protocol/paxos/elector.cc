@@ -71,7 +71,10 @@ bool Elector::gives_way_to(NodeId candidate) const {
 // Returns the answer to a request for support.  A canvass is supported for half a timeout and not
 // again, because a candidate that cannot receive the replies must not block other candidates.
 bool Elector::grant_support(const Asker& asker) {
-  if (!supports()) return false;
+  // This member's own election is lost once it has promised a higher ballot.  That election may
+  // still wait for a silent member until its deadline, and must not hold up others meanwhile.
+  const bool has_lost = coordinator_.electing() && coordinator_.ballot() < promised();
+  if (!supports() && !(has_lost && voting() && silent_ >= patience_)) return false;
   const std::pair asked(asker.node, asker.request);
   if (asked != supported_ && (favoured_for_ == 0 || gives_way_to(asker.node))) favour(asker.node);
   if (favoured_for_ == 0 || favourite_ != asker.node) return false;
