@@ -288,6 +288,8 @@ bool RecoveryWatch::can_be_fed(NodeId listener) const {
 
 void RecoveryWatch::look_at_machine(NodeId id) {
   if (!node(id).is_ready()) return suffer(Ailment::kStart, id);
+  // A recovery needs all its answers within one deadline, which late frames may never allow.
+  if (has_noise() && longest_delay() * 2 > context_.options.recovery_deadline) return;
   if (!voters_.contains(id) && lists_.front().members.contains(id) && has_quorum(voters_, id) &&
       (!leader_ || linked_to(id, sound_).contains(*leader_)))
     suffer(Ailment::kNoVote, id);
