@@ -136,7 +136,7 @@ def test_a_client_must_read_what_it_has_written(simulator):
     other = line("invoke", f="get", key="other")
     script(simulator, own_client(PUT, line("ok"), other, line("ok", value=None)))
     text = 'check = "register"\nfaults = []\n' + IDLE + OWN
-    assert "reads a key that it has written" in play(simulator, text, *seeds(1), exit_code=15)
+    assert "reads a key that it has written" in play(simulator, text, *seeds(2), exit_code=15)
 
 
 def test_each_check_sees_its_own_calls(simulator):
