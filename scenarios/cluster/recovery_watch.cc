@@ -43,6 +43,27 @@ std::size_t size_of_entry(const Action* record) {
                                                                     : 0;
 }
 
+Duration slowest_job(const sim::DiskOptions& disk) {
+  return (disk.commit.base + disk.commit.spread + disk.bulk.base + disk.bulk.spread) *
+         (std::int64_t{1} << disk.commit.tail_doublings_max);
+}
+
+// A frame or a call that was lost just before the change is repeated after the longest pause.
+Duration longest_retry(const ClusterOptions& o, Duration trip) {
+  const Duration retry = o.resend_max + o.backoff * 2 + trip * 4;
+  if (o.clients.on == 0) return retry;
+  const protocol_link::NetworkOptions mesh{};
+  return retry + (o.clients.is_production != 0 ? mesh.reconnect_max + mesh.call_deadline
+                                               : o.clients.bound / 3);
+}
+
+// Without automatic elections, a machine cannot tell that it is out of date, and accepts listeners.
+// A listener's search has two rounds, and stays with each such machine for three replies.
+Duration stale_search(const ClusterOptions& o, Duration trip, std::int64_t machines) {
+  if (o.elections == Elections::kByElector) return {};
+  return (o.chosen_interval * 2 + trip) * (2 * 3 * machines);
+}
+
 }  // namespace
 
 void RecoveryWatch::disturb() {
@@ -406,17 +427,9 @@ Duration RecoveryWatch::bound_of(Ailment ailment, NodeId id, Position goal) cons
   const sim::NetworkOptions& network = world.network;
   const bool is_held_up = has_noise() && network.in_order != 0;
   const Duration trip = turn() + (is_held_up ? longest_delay() : Duration());
-  // A frame or a call that was lost just before the change is repeated after the longest pause.
-  Duration retry = o.resend_max + o.backoff * 2 + trip * 4;
-  if (o.clients.on != 0) {
-    const protocol_link::NetworkOptions mesh{};
-    retry = retry + (o.clients.is_production != 0 ? mesh.reconnect_max + mesh.call_deadline
-                                                  : o.clients.bound / 3);
-  }
+  const Duration retry = longest_retry(o, trip);
   // One frame and one disk job may be slow by chance.
-  Duration chance = (world.disk.commit.base + world.disk.commit.spread + world.disk.bulk.base +
-                     world.disk.bulk.spread) *
-                    (std::int64_t{1} << world.disk.commit.tail_doublings_max);
+  Duration chance = slowest_job(world.disk);
   if (has_noise() || network.in_order != 0)
     chance = chance + longest_delay() + network.release_spread;
   // In the worst case, each position that a machine lacks takes a request of its own.
@@ -441,46 +454,35 @@ Duration RecoveryWatch::bound_of(Ailment ailment, NodeId id, Position goal) cons
                    work * 100 / static_cast<std::int64_t>(o.catch_up_share);
   for (Duration timeout = o.resend_min; timeout < trip * 4; timeout = timeout * 2)
     fetch = fetch + attempt;
-  Duration bound;
-  switch (ailment) {
-    case Ailment::kStart:
-      bound = o.witness_deadline * 2 + trip * 20;
-      break;
-    case Ailment::kNoCandidate:
-      bound = silence * 2 + trip;
-      break;
-    case Ailment::kNoCoordinator:
-      bound = election;
-      break;
-    case Ailment::kOpenWrite:
-      bound = retry * 2 + work;
-      break;
-    case Ailment::kChange:
-      bound = fetch * 2 + o.recovery_pause * 4;
-      break;
-    case Ailment::kNoAppend:
-      bound = o.clients.is_production == 0
-                  ? o.clients.bound
-                  : election + retry + sim::time_to_carry(network, o.entry_bytes_max) * 8;
-      break;
-    case Ailment::kLag:
-      bound = fetch;
-      break;
-    case Ailment::kListenerLag:
-      bound = (fetch + o.recovery_pause * 2) * (o.newcomers + 1);
-      // Without automatic elections, a machine cannot tell that it is out of date, and accepts
-      // listeners.  A search has two rounds, and stays with each such machine for three replies.
-      if (o.elections != Elections::kByElector)
-        bound = bound + (o.chosen_interval * 2 + trip) * (2 * 3 * world.nodes);
-      break;
-    case Ailment::kNoVote:
-      bound = o.recovery_deadline + o.recovery_pause * 4 + o.close_deadline + fetch * 2;
-      break;
-  }
   // Clocks may be slow, and each lost frame costs a repeat.
   const std::int64_t harmed = has_noise() ? network.loss_ppm + network.corrupt_ppm : 0;
   const std::int64_t percent = 100 + world.clock.drift_max_ppm / 5'000 + harmed / 250;
-  return (bound + chance + kSurveyInterval) / 100 * percent;
+  const auto in_world = [&](Duration time) {
+    return (time + chance + kSurveyInterval) / 100 * percent;
+  };
+  switch (ailment) {
+    case Ailment::kStart:
+      return in_world(o.witness_deadline * 2 + trip * 20);
+    case Ailment::kNoCandidate:
+      return in_world(silence * 2 + trip);
+    case Ailment::kNoCoordinator:
+      return in_world(election);
+    case Ailment::kOpenWrite:
+      return in_world(retry * 2 + work);
+    case Ailment::kChange:
+      return in_world(fetch * 2 + o.recovery_pause * 4);
+    case Ailment::kNoAppend:
+      if (o.clients.is_production == 0) return in_world(o.clients.bound);
+      return in_world(election + retry + sim::time_to_carry(network, o.entry_bytes_max) * 8);
+    case Ailment::kLag:
+      return in_world(fetch);
+    case Ailment::kListenerLag:
+      return in_world((fetch + o.recovery_pause * 2) * (o.newcomers + 1) +
+                      stale_search(o, trip, world.nodes));
+    case Ailment::kNoVote:
+      return in_world(o.recovery_deadline + o.recovery_pause * 4 + o.close_deadline + fetch * 2);
+  }
+  HOLDFAST_UNREACHABLE("an unknown ailment");
 }
 
 }  // namespace holdfast::scenarios

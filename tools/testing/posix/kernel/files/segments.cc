@@ -44,7 +44,7 @@ std::shared_ptr<Segments::Segment> Segments::find(int id) const {
 long Segments::get(key_t key, std::size_t bytes, int flags) {
   // The number is Linux's default, and the size is the memory of a simulated machine.
   constexpr std::size_t kSegmentsMax = 4096;
-  constexpr std::size_t kSegmentBytesMax = std::size_t{8} << 30;
+  constexpr std::size_t kSharedBytesMax = std::size_t{8} << 30;
   for (const auto& [id, segment] : kept_) {
     if (key == IPC_PRIVATE || segment->status.shm_perm.__key != key) continue;
     if ((flags & IPC_CREAT) != 0 && (flags & IPC_EXCL) != 0) return -EEXIST;
@@ -52,7 +52,7 @@ long Segments::get(key_t key, std::size_t bytes, int flags) {
   }
   if (key != IPC_PRIVATE && (flags & IPC_CREAT) == 0) return -ENOENT;
   if (bytes == 0) return -EINVAL;
-  if (bytes > kSegmentBytesMax || (flags & SHM_HUGETLB) != 0) return -ENOMEM;
+  if (bytes > kSharedBytesMax || (flags & SHM_HUGETLB) != 0) return -ENOMEM;
   if (kept_.size() == kSegmentsMax) return -ENOSPC;
   const auto segment = std::make_shared<Segment>();
   if (::ftruncate(segment->pages, static_cast<off_t>(bytes)) != 0) return -ENFILE;
