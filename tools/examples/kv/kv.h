@@ -16,7 +16,7 @@
 //
 //   query: writer KEY        -> the name in the certificate of that client
 //
-// Version 2 also has a feed of changes (`holdfast changes`), with these events:
+// Version 3 adds a feed of changes (`holdfast changes`), with these events:
 //
 //   put KEY VERSION VALUE
 //   delete KEY
@@ -33,7 +33,7 @@
 
 class Store {
  public:
-  static constexpr holdfast::ServiceInfo info{.oldest = 1, .newest = 2, .wants_caller = true};
+  static constexpr holdfast::ServiceInfo info{.oldest = 1, .newest = 3, .wants_caller = true};
 
   // A bad command gets an answer.  An exception would stop every member.
   std::string apply(const holdfast::Command& command) {
@@ -49,7 +49,7 @@ class Store {
     const std::uint64_t changed = find(key).changed;
     if (verb == "cas" && expected != changed) return "conflict " + std::to_string(changed);
     if (verb == "delete") {
-      if (items_.erase(key) != 0 && command.version >= 2) command.emit("delete " + key);
+      if (items_.erase(key) != 0 && command.version >= 3) command.emit("delete " + key);
       return "ok " + std::to_string(command.version >= 2 ? changed : 0);
     }
     words.ignore();
@@ -57,8 +57,8 @@ class Store {
     items_[key] = {command.position,
                    std::string(std::istreambuf_iterator<char>(words), {}),
                    std::string(command.version >= 2 ? command.caller : "")};
-    // The first release emits no events, and machines compare their events.
-    if (command.version >= 2) command.emit(put_event(key, items_[key]));
+    // Earlier versions emit no events, and machines compare their events.
+    if (command.version >= 3) command.emit(put_event(key, items_[key]));
     return "ok " + std::to_string(command.position);
   }
 

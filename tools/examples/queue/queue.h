@@ -27,11 +27,13 @@
 
 class Queue {
  public:
+  static constexpr holdfast::ServiceInfo info{.oldest = 1, .newest = 2};
+
   std::string apply(const holdfast::Command& command) {
     if (command.is_from_tick) return expire(command);
     if (command.bytes.starts_with("add ")) {
       waiting_[command.position] = command.bytes.substr(4);
-      command.emit(waiting_event(command.position, waiting_[command.position]));
+      emit(command, waiting_event(command.position, waiting_[command.position]));
       return std::to_string(command.position);
     }
     std::istringstream words{std::string(command.bytes)};
@@ -88,6 +90,11 @@ class Queue {
     void restore(holdfast::Source& in) { in.read(text, token, start_ms, length_ms); }
   };
 
+  // Version 1 emits no events, and machines compare their events.
+  static void emit(const holdfast::Command& command, const std::string& event) {
+    if (command.version >= 2) command.emit(event);
+  }
+
   static std::string waiting_event(std::uint64_t job, const std::string& text) {
     return "waiting " + std::to_string(job) + " " + text;
   }
@@ -101,7 +108,7 @@ class Queue {
     const auto job = waiting_.extract(waiting_.begin());
     leases_[job.key()] = {job.mapped(), command.position, command.time_ms, length_ms};
     std::string text = lease_text(job.key(), leases_[job.key()]);
-    command.emit("leased " + text);
+    emit(command, "leased " + text);
     return text;
   }
 
@@ -109,7 +116,7 @@ class Queue {
     const auto lease = leases_.find(job);
     if (lease == leases_.end() || lease->second.token != token) return "lost";
     leases_.erase(lease);
-    command.emit("done " + std::to_string(job));
+    emit(command, "done " + std::to_string(job));
     return "ok";
   }
 
@@ -117,7 +124,7 @@ class Queue {
     for (const auto& [job, lease] : leases_) {
       if (!lease.has_ended(command.time_ms, command.resumed_ms)) continue;
       waiting_[job] = lease.text;
-      command.emit(waiting_event(job, lease.text));
+      emit(command, waiting_event(job, lease.text));
     }
     std::erase_if(leases_, [&](const auto& each) { return waiting_.contains(each.first); });
     return "ok";

@@ -51,6 +51,7 @@ int main(int argc, char** argv) {
   Simulation<Queue> queue("queue");
   queue.client("work", work).client("watch", [](Session& s) { s.stale_query(""); });
   queue.check("fenced", fences).consumer<Jobs>("feed_matches_dump", take_event);
+  queue.without(Faults::kUpgrades);
   // If a worker crashes, its lease must expire, so that another worker can take the job.
   queue.eventually("leases_end",
                    [](const Queue& state) { return state.query("").ends_with(" 0 leased"); });
