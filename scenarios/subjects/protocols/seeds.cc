@@ -248,7 +248,7 @@ class Run final : private sim::NodeFactory {
       fault.at = fault.at + start;
     world_.schedule(faults);
     for (scenarios::Operation operation : plan_.operations) {
-      // Whoever has set Variant::servers carries out the strikes.
+      // The code behind Variant::servers carries out these aimed crashes.
       if (operation.kind == scenarios::OperationKind::kStrike) continue;
       operation.at = operation.at + start;
       if (!callers_.schedule(operation))

@@ -7,7 +7,7 @@
 namespace holdfast::tools {
 
 // If this is set, operator new calls it first, and allocates as usual only if it returns null.
-// Whoever sets it must also replace operator delete.
+// A program that sets it must also replace operator delete.
 inline void* (*allocation_hook)(std::size_t bytes) = nullptr;
 
 }  // namespace holdfast::tools

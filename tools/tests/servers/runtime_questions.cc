@@ -82,7 +82,7 @@ void ask_about_privileges() {
   HOLDFAST_ASK(call(SYS_sched_getattr, 0, room.data(), 48) +
                call(SYS_sched_setattr, 0, room.data()));
   HOLDFAST_ASK(room[0] + call(SYS_sched_rr_get_interval, 0, &room[8]));
-  // These arguments are invalid, so that the calls fail on Linux too, whoever makes them.
+  // These arguments are invalid, so that the calls fail on Linux too, even for root.
   for (const long number : {SYS_move_pages,
                             SYS_migrate_pages,
                             SYS_pkey_alloc,

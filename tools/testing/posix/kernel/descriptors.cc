@@ -110,7 +110,7 @@ void Descriptors::flush_output() {
 
 std::shared_ptr<Description> Descriptors::device(const char* path) {
   const std::string_view name = path != nullptr ? path : "";
-  // A file in /proc/self/fd is left to the symbolic link there, which opens it anew.
+  // A file in /proc/self/fd is a symbolic link, and opening it opens its target again.
   if (const std::shared_ptr<Description> open = find(descriptor_named_by(name)))
     return name.starts_with("/proc/") && (S_ISREG(open->type()) || S_ISDIR(open->type())) ? nullptr
                                                                                           : open;
