@@ -96,9 +96,25 @@ def test_unborn(world):
     check(world.traces == born, f"traces of members that were killed at once are left out, and no others: {world.traces}")
 
 
-def test_end_at_birth(world):
+def test_killed_while_it_starts(world, notes):
+    """A member lists its directory in several events, and a kill may come after any of them."""
     world.surroundings[1] = chaos_surroundings.Surroundings(
         world.folder / "again", world.build / "test" / "libchaos_preload.so", world.cluster.log(1))
+    world.start(1)
+    chaos_surroundings.Surrounding(world, 1).expect(lambda: 1 in world.statuses(), "answers")
+    chaos.Kill(world, 1).begin()
+    trace = world.traces[-1]
+    whole = trace.read_bytes()
+    end = 4096 + 8
+    for events in range(1, 7):
+        end += int.from_bytes(whole[end:end + 4], "little")
+        end += -end % 8
+        trace.write_bytes(whole[:end].ljust(len(whole), b"\0"))
+        result = chaos.judge(world, notes)
+        check(result.returncode == DONE, f"the judges accept a start that ends after {events} events", result)
+
+
+def test_end_at_birth(world):
     world.start(1)
     chaos.Stop(world, 1).begin()
 
@@ -125,6 +141,7 @@ def main():
     test_unborn(world)
     test_judges(world, notes, deeds)
     test_bad_input(world, deeds)
+    test_killed_while_it_starts(world, [*notes, deeds])
     test_end_at_birth(world)
     shutil.rmtree(folder)
     print("chaos: passed")

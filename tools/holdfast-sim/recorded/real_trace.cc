@@ -93,13 +93,25 @@ class Source {
   virtual std::string error() const = 0;
 };
 
+// Returns true for the events that follow kRestored and list what a member found in its directory.
+bool lists_directory(EventKind kind) {
+  return kind == EventKind::kKnown || kind == EventKind::kMembersChanged ||
+         kind == EventKind::kRestoredLearned || kind == EventKind::kRestoredLost ||
+         kind == EventKind::kRestoredAction;
+}
+
+// The judges take whatever a member does not list at its start for lost.  Unlike a simulated
+// member, a real one can be killed in the middle of that list.  So a list with which the trace
+// breaks off is left out, and the member's next start shows what the directory holds.
 class TraceSource final : public Source {
  public:
   explicit TraceSource(std::unique_ptr<TraceReader> reader) : reader_(std::move(reader)) {}
 
   bool next(Happening& happening) override {
-    TracedEvent event;
-    if (!reader_->next(event)) return false;
+    if (ahead_.empty()) read_ahead();
+    if (ahead_.empty()) return false;
+    TracedEvent event = std::move(ahead_.front());
+    ahead_.pop_front();
     happening = {.at = event.at.ns(),
                  .node = reader_->head().member,
                  .deed = std::nullopt,
@@ -112,7 +124,19 @@ class TraceSource final : public Source {
   std::string error() const override { return reader_->damage(); }
 
  private:
+  // Reads one event, or the list of a start together with the event that follows it.
+  void read_ahead() {
+    for (TracedEvent event; reader_->next(event);) {
+      const bool goes_on =
+          ahead_.empty() ? event.kind == EventKind::kRestored : lists_directory(event.kind);
+      ahead_.push_back(event);
+      if (!goes_on) return;
+    }
+    if (reader_->end().kind != ProcessEnd::Kind::kEnded) ahead_.clear();
+  }
+
   std::unique_ptr<TraceReader> reader_;
+  std::deque<TracedEvent> ahead_;
 };
 
 std::optional<Deed> deed_named(std::string_view name) {
