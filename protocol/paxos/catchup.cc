@@ -288,10 +288,10 @@ CatchUp::Fetched CatchUp::fetch_round(const std::vector<Interval>& gaps,
   return silence ? Fetched::kSilence : Fetched::kNothing;
 }
 
-// Fetches one range.  A fetch normally waits for all members, because the slowest may be the only
-// one that has the entries.  With kFetchFill, a quorum of replies is enough in two cases: if the
-// range is short, because ballots for it are cheaper than waiting, and if waiting for a member that
-// is down would leave no time for the ballots.
+// Fetches one range, or a part of it.  Until a reply brings an entry, a fetch normally waits for
+// all members, because the slowest may be the only one that has any.  With kFetchFill, a quorum of
+// replies is enough in two cases: if the range is short, because ballots for it are cheaper than
+// waiting, and if waiting for a member that is down would leave no time for the ballots.
 CatchUp::Fetched CatchUp::fetch_range(const FetchRequest& request, Means means, Instant deadline) {
   const Interval range{request.from, request.to};
   HOLDFAST_REQUIRE(range.first <= range.last, range.first, range.last);
@@ -348,7 +348,7 @@ CatchUp::Fetched CatchUp::fetch_range(const FetchRequest& request, Means means, 
       until,
       [](NodeId) { return true; },
       [&](FetchReply& reply) {
-        got.enough = sink(reply) || (kind.is_much && got.progressed) ||
+        got.enough = sink(reply) || got.progressed ||
                      (decide && configuration.quorum().reached(got.answers + 1));
         return got.enough;
       },

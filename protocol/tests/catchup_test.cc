@@ -92,6 +92,17 @@ TEST_F(CatchUpTest, ALongOneDoesNotKeepAskingAMemberThatIsDown) {
   EXPECT_LE(wasted, 4) << "in 50 rounds";
 }
 
+TEST_F(CatchUpTest, AnAnswerThatIsCutShortDoesNotWaitForAMemberThatIsDown) {
+  Cluster cluster({.change = [](NodeOptions& options) { options.fetch_bytes_max = 1; }});
+  write_without_three(cluster, 8);
+  cluster.run_for(Duration::milliseconds(20));
+  cluster.crash(2);
+  cluster.boot(3);
+  cluster.run_for(Duration::seconds(3));
+  EXPECT_THAT(cluster.texts(3, 0, 8), SizeIs(8));
+  EXPECT_FALSE(cluster.reached(Point::kFetchUnanswered));
+}
+
 TEST_F(CatchUpTest, AVotingMemberWritesWhatItFetchesInPieces) {
   Cluster cluster({.change = [](NodeOptions& options) {
     options.fetch_positions_max = 4;
