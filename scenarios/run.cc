@@ -375,6 +375,7 @@ class Run {
     if (nodes == core_) return;
     core_ = nodes;
     world_.heal(core_);
+    had_delayed_frames_ |= cluster_.recovery().has_delayed_frames();
     // The waits that follow count events, and so must not begin while a link is still blocked.
     if (!run_until([&] { return !cluster_.recovery().has_delayed_frames(); }, plan_.events_max))
       end_at_limit("while it waited for delayed frames");
@@ -490,8 +491,10 @@ class Run {
   void await_health() {
     RecoveryWatch& watch = cluster_.recovery();
     watch.mark();
-    demand(
-        properties::kProgress, [&] { return watch.ailing(); }, "it does not become healthy");
+    const auto ailing = [&] { return watch.ailing(); };
+    // A long clog can release more repeated frames than a wait has events.
+    if (had_delayed_frames_) maybe(run_until([&] { return !ailing(); }, plan_.events_max));
+    demand(properties::kProgress, ailing, "it does not become healthy");
   }
 
   // Returns true if the machine runs an earlier release, or would boot one.
@@ -736,6 +739,7 @@ class Run {
   bool appended_ = false;
   bool is_load_over_ = false;
   bool is_stopped_early_ = false;
+  bool had_delayed_frames_ = false;
   bool liveness_failed_ = false;
   std::optional<std::uint64_t> boots_at_violation_;
   std::optional<std::string> undecided_;

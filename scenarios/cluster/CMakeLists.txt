@@ -1,7 +1,7 @@
 # Members, listeners and clients in a simulated world.
 holdfast_layer(cluster
   HEADERS addresses.h application.h bad_requests.h certificates.h client_calls.h client_events.h client_pool.h cluster.h
-    cluster_clients.h conditions.h disk_room.h eager_disk.h
+    cluster_clients.h conditions.h disk_room.h eager_disk.h open_links.h
     first_attempts.h foreign_frames.h former_client.h copies/heard_votes.h last_commands.h link_watch.h member_dial.h member_process.h member_setup.h
     copies/older_copies.h operator.h recovery_watch.h rollout.h rpc_client.h rpc_port.h copies/running_copy.h sim_server.h state_machines.h stream_dialer.h
     wanted_members.h

@@ -250,9 +250,11 @@ void ClusterClients::restart_all() {
   });
   if (do_files_decide && judge_set_.settings() != nullptr)
     judge_set_.settings()->began(host_.notebook.ids().next(), std::move(in_files));
-  world_.at(world_.now(), [this] {
-    for_each_node(sim::NodeSet::first(host_.members), [&](NodeId id) {
-      perform({.at = {}, .node = id, .kind = OperationKind::kStop});
+  // A paused member stops when it resumes.  Otherwise it would keep its old file for good.
+  for_each_node(sim::NodeSet::first(host_.members), [&](NodeId id) {
+    world_.at(world_.now(), id, [this, id] {
+      host_.server(id)->stop();
+      host_.server(id)->end_step();
     });
   });
 }

@@ -23,7 +23,8 @@ void Conditions::look(std::optional<Position> acknowledged) {
     acknowledged_.pop_front();
   const auto runs = [&](NodeId id) { return world.up(id) && !world.paused(id); };
   const NodeId clients = sim::node_at(static_cast<unsigned>(host_.members));
-  if (!host_.faults.degraded(now).empty() || !runs(clients)) return disturb();
+  if (links_.have_changed(world) || !host_.faults.degraded(now).empty() || !runs(clients))
+    return disturb();
   sim::NodeSet voters;
   for_each_node(sim::NodeSet::first(host_.members), [&](NodeId id) {
     if (!runs(id)) return;

@@ -15,6 +15,7 @@
 
 #include "properties/clients/truthful.h"
 #include "scenarios/cluster/machines/fault_history.h"
+#include "scenarios/cluster/open_links.h"
 
 namespace holdfast::scenarios {
 
@@ -54,6 +55,7 @@ class Conditions {
   std::deque<std::pair<Instant, std::optional<Position>>> acknowledged_;
   // The members that were ready and voted at the last call of look().
   sim::NodeSet voters_;
+  OpenLinks links_;
 };
 
 }  // namespace holdfast::scenarios

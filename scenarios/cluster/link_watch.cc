@@ -75,7 +75,9 @@ void LinkWatch::on_operation(const Operation& operation) {
 
 void LinkWatch::on_event(const sim::TraceEvent& event) {
   bounds_.on_event(judged_event(event));
-  if (event.kind == EventKind::kElectionLost &&
+  // An election waits for disks, so a stall that takes half of its time explains the end.
+  const bool has_had_disks = event.at > stalled_until_ + host_.options.election_deadline / 2;
+  if (event.kind == EventKind::kElectionLost && has_had_disks &&
       static_cast<Failure>(event.words.begin()[1]) == Failure::kDeadline)
     bounds_.on_election_timed_out(event.node);
 }
@@ -111,7 +113,10 @@ void LinkWatch::on_fault(const sim::FaultNote& note) {
     return bounds_.end();
   if (kind != kDiskStall) return;
   stalled_until_ = std::max(stalled_until_, note.at + note.fault.duration);
-  bounds_.on_disk_stalled(note.fault.duration);
+  // A stall that outlasts the deadline of a write deposes the coordinator, so an election follows.
+  const bool deposes = note.fault.duration >= host_.options.write_deadline;
+  const Duration election = deposes ? host_.options.election_timeout * 4 : Duration();
+  bounds_.on_disk_stalled(note.fault.duration + election);
 }
 
 void LinkWatch::on_sent(NodeId from, NodeId to, const Frame& frame, FrameLabel label) {

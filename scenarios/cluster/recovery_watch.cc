@@ -146,8 +146,8 @@ void RecoveryWatch::survey() {
       voters = voters | sim::NodeSet::of(id);
   }
   auto lists = context_.membership.lists_in_use();
-  if (sound_ != running - broken || voters_ != voters - broken || lists_.empty() ||
-      lists_.front().members != lists.front().members)
+  if (links_.have_changed(world) || sound_ != running - broken || voters_ != voters - broken ||
+      lists_.empty() || lists_.front().members != lists.front().members)
     disturb();
   lists_ = std::move(lists);
   running_ = running;

@@ -18,6 +18,7 @@
 
 #include "scenarios/cluster/machines/cluster_context.h"
 #include "scenarios/cluster/machines/disk_damage.h"
+#include "scenarios/cluster/open_links.h"
 #include "scenarios/plan/operations.h"
 
 namespace holdfast::scenarios {
@@ -113,6 +114,7 @@ class RecoveryWatch {
 
   // What survey() has found.  `voters_` are sound, and `leader_` coordinates and reaches a quorum.
   std::vector<MembershipTracker::List> lists_;
+  OpenLinks links_;
   sim::NodeSet running_;
   sim::NodeSet sound_;
   sim::NodeSet voters_;

@@ -84,6 +84,13 @@ void FaultHistory::on_heal(Instant at, sim::NodeSet healed) {
   const bool are_all_healed = std::cmp_equal(healed.size(), machines_.size());
   for (Machine& machine : machines_)
     if (machine.fault_until >= at) machine.fault_until = are_all_healed ? at : Instant::never();
+  // A clog holds its frames back in proportion to the time that it has really lasted.
+  if (clogs_.until >= at) {
+    clogs_.until = are_all_healed ? at : Instant::never();
+    const Duration delay = (at - clogs_.since) / 100 * clogs_.percent;
+    for (Machine& machine : machines_)
+      machine.longest_delay = std::max(machine.longest_delay, delay);
+  }
   // A degraded link may lead to any machine that is not healed.
   const bool has_degraded = !degraded(at).empty();
   for (unsigned i = 0; i < machines_.size(); ++i) {
