@@ -2,7 +2,7 @@
 holdfast_layer(sim_base PARSED tool
   HEADERS
     plan_file_writer.h choice.h event_text.h failure.h fresh.h input.h load.h play.h pool.h print.h record.h state.h
-    answer_log.h judges_off.h service_text.h text.h timeline_text.h trace.h trail.h
+    answer_log.h judges_off.h progress.h service_text.h text.h timeline_text.h trace.h trail.h
   SOURCES
     plan_file_writer.cc choice.cc failure.cc fresh.cc input.cc load.cc play.cc pool.cc print.cc
     answer_log.cc judges_off.cc record.cc service_text.cc text.cc timeline_text.cc trace.cc trail.cc

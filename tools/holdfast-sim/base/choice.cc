@@ -89,6 +89,7 @@ tl::expected<RunPlan, std::string> untransformed_plan(const Choice& choice, std:
   if (!(plan.world == drawn.world) || (has_clients && newcomers != drawn.cluster.newcomers))
     choice.subject->redraw(drawn, plan);
   if (const std::string problem = validate(plan); !problem.empty()) {
+    if (choice.settings.empty() && !choice.sim_time) return Error(problem);
     return Error("seed " + std::to_string(seed) + " of " + plan.scenario +
                  " cannot be combined with these settings: " + problem);
   }

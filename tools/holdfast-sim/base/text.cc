@@ -111,8 +111,10 @@ std::string machine_text(int id, int members) {
 
 std::string machines_text(const scenarios::RunPlan& plan) {
   const int members = member_count(plan);
-  return members > 0 ? count_text(static_cast<std::uint64_t>(members), "member")
-                     : count_text(static_cast<std::uint64_t>(plan.world.nodes), "node");
+  if (members > 0) return count_text(static_cast<std::uint64_t>(members), "member");
+  const auto clients = static_cast<std::uint64_t>(subject_of(plan).client_machines());
+  return count_text(static_cast<std::uint64_t>(plan.world.nodes) - clients, "node") +
+         (clients == 0 ? "" : " and " + count_text(clients, "client"));
 }
 
 std::string shell_word(std::string_view text) {

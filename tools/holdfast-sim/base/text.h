@@ -37,7 +37,7 @@ int member_count(const scenarios::RunPlan& plan);
 // Returns "member 3" if `id` is at most `members`, and otherwise "node 3".
 std::string machine_text(int id, int members);
 
-// Returns the size of a plan, such as "3 members", or "3 nodes" for a user's protocol or program.
+// Returns the size of a plan, such as "3 members", or for a user's code "1 node and 2 clients".
 std::string machines_text(const scenarios::RunPlan& plan);
 
 // Formats `text` as one shell argument.  It is quoted only if necessary, and written as $'...' if

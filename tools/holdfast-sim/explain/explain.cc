@@ -7,6 +7,8 @@
 
 #include <fmt/format.h>
 
+#include "real/program/interrupt.h"
+
 #include "scenarios/log_subject.h"
 #include "scenarios/plan/plan_items.h"
 #include "tools/holdfast-sim/base/text.h"
@@ -49,6 +51,8 @@ class Explanation {
     needs();
     if (!plan_runner_.stopped()) moments();
     if (!plan_runner_.stopped()) nearest();
+    if (plan_runner_.stopped() && interrupt_signal() == 0)
+      text_ += "time ran out for explaining the failure; `shrink --budget 10m` allows more\n";
     return std::move(text_);
   }
 
@@ -81,9 +85,11 @@ class Explanation {
         "what the failure needs: of {} runs with other random choices, {} fail in the same way\n",
         kSamples,
         *whole);
-    is_frequent_ = *whole >= kSamples / 4;
-    if (!is_frequent_)
+    // If the failure is rare, a variant can pass all its runs by chance, which would mislead.
+    if (*whole < kSamples / 4) {
       text_ += "  the failure is too rare to tell which faults and operations it needs\n";
+      return;
+    }
     const std::vector<std::string> items = item_lines(plan_);
     for (std::size_t i = 0; i < items.size(); ++i) {
       RunPlan less = plan_;
@@ -104,11 +110,8 @@ class Explanation {
     if (!validate(less).empty()) return;
     const auto failed = failures(less, Duration());
     if (!failed) return;
-    text_ += fmt::format("  {:>2} of {}  {}{}\n",
-                         *failed,
-                         kSamples,
-                         what,
-                         *failed == 0 && is_frequent_ ? ": necessary" : "");
+    text_ += fmt::format(
+        "  {:>2} of {}  {}{}\n", *failed, kSamples, what, *failed == 0 ? ": necessary" : "");
     passing_.push_back({less, what});
   }
 
@@ -228,9 +231,6 @@ class Explanation {
   const FailureName& name_;
   PlanRunner& plan_runner_;
   std::string text_;
-  // `is_frequent_` is true if at least a quarter of the reruns with other random choices fail too.
-  // Only then is a fault reported as necessary when no rerun fails without it.
-  bool is_frequent_ = false;
   std::vector<scenarios::TimelineLine> told_;
   std::vector<Duration> times_;
   std::vector<Passing> passing_;

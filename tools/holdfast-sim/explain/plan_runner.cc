@@ -1,5 +1,6 @@
 #include "tools/holdfast-sim/explain/plan_runner.h"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
@@ -85,8 +86,9 @@ bool PlanRunner::stopped() const {
   return interrupt_signal() != 0 || (options_.budget && real_ns() >= options_.budget->ns());
 }
 
-void PlanRunner::extend(Duration budget) {
-  options_.budget = Duration::nanoseconds(real_ns()) + budget;
+void PlanRunner::limit(Duration left) {
+  const Duration end = Duration::nanoseconds(real_ns()) + left;
+  options_.budget = std::min(options_.budget.value_or(end), end);
 }
 
 std::optional<SeedRecord> PlanRunner::play(const RunPlan& plan, Until until) {
@@ -147,6 +149,7 @@ void PlanRunner::play_each(const ShrinkCandidates& candidates,
       [](const Pool::Death& death) { return record_of_death(0, death.text, death.found); });
   while (!pool.over()) {
     if (is_over()) return;
+    options_.on_tick();
     auto record = pool.next(kTick);
     if (!record) continue;
     ++runs_;

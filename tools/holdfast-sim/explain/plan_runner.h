@@ -21,6 +21,8 @@ class PlanRunner {
     unsigned jobs = 1;
     // The time budget.  If set, no further plan is tried after this much real time.
     std::optional<Duration> budget;
+    // Called about ten times a second while plans are played.
+    std::function<void()> on_tick = [] {};
   };
 
   enum class Until : std::uint8_t {
@@ -46,8 +48,8 @@ class PlanRunner {
   // Returns true if the time budget is used up or the user has pressed Ctrl-C.
   bool stopped() const;
 
-  // Sets the time budget to end `budget` from now.
-  void extend(Duration budget);
+  // Lets the time budget end `left` from now, unless it ends sooner.
+  void limit(Duration left);
 
   // Plays one plan, regardless of the time budget.  Returns nullopt if the user pressed Ctrl-C.
   std::optional<SeedRecord> play(const scenarios::RunPlan& plan, Until until);

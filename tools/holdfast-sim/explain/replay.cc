@@ -253,11 +253,12 @@ std::optional<SeedRecord> play_in_worker(const ReplayCommand& command,
 // Summarises a plan by its size and its changed settings, since the plan file has the details.
 std::string unusual_text(const RunPlan& plan) {
   constexpr std::size_t kItemsMax = 12;
+  const PlanSize size = size_of(plan, {});
   std::string text = fmt::format(
       "{}, {} faults, {} operations; settings that are not listed have their defaults\n",
       machines_text(plan),
-      plan.faults.size(),
-      plan.operations.size());
+      size.faults,
+      size.operations);
   text += settings_text(plan);
   if (plan.faults.size() + plan.operations.size() > kItemsMax) return text;
   for (const std::string& line : item_lines(plan))
@@ -267,7 +268,7 @@ std::string unusual_text(const RunPlan& plan) {
 
 void print_provenance(const ReplayCommand& command, const scenarios::PlanFile& file) {
   const std::uint64_t digest = subject_of(file.plan).code_digest();
-  print_text("{} (a hash of the simulated code)\nscenario {}, profile {}, seed {}\n",
+  print_text("{} (a hash of the simulator and what it tests)\nscenario {}, profile {}, seed {}\n",
              program_line(digest),
              file.plan.scenario,
              name_of(file.plan.world.profile),

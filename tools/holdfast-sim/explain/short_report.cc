@@ -201,6 +201,12 @@ std::string size_lines(const Shrunk& shrunk) {
                                  items_text(shrunk.before),
                                  items_text(shrunk.after),
                                  machines_text(shrunk.plan));
+  if (!shrunk.complete && items_text(shrunk.before) == items_text(shrunk.after)) {
+    text = fmt::format("shrunk: not at all, with time for only {}; it has {}, on {}\n",
+                       count_text(shrunk.runs, "run"),
+                       items_text(shrunk.after),
+                       machines_text(shrunk.plan));
+  }
   constexpr std::size_t kSettingsMax = 4;
   const auto settings = scenarios::list_unusual_settings(shrunk.plan);
   if (settings.empty()) return text;

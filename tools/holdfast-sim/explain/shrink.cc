@@ -6,13 +6,14 @@
 #include <fmt/format.h>
 
 #include "real/program/interrupt.h"
-#include "real/program/progress_line.h"
 
 #include "properties/impacts.h"
+#include "scenarios/log_subject.h"
 #include "scenarios/plan/shrink.h"
 #include "tools/holdfast-sim/base/load.h"
 #include "tools/holdfast-sim/base/plan_file_writer.h"
 #include "tools/holdfast-sim/base/print.h"
+#include "tools/holdfast-sim/base/progress.h"
 #include "tools/holdfast-sim/base/text.h"
 #include "tools/holdfast-sim/base/timeline_text.h"
 #include "tools/holdfast-sim/explain/explain.h"
@@ -26,6 +27,56 @@ using scenarios::RunPlan;
 
 constexpr std::int64_t kSecond = 1'000'000'000;
 
+// Returns the number of operations that are faults to a reader.  In the test of a program with
+// clients, those are all operations at a server's machine: aimed crashes, signals and kills.
+std::size_t faults_among_operations(const RunPlan& plan) {
+  const int clients = subject_of(plan).client_machines();
+  const auto is_fault = [&](const scenarios::Operation& operation) {
+    return clients > 0 && operation.node.value <= plan.world.nodes - clients;
+  };
+  return static_cast<std::size_t>(std::ranges::count_if(plan.operations, is_fault));
+}
+
+// `size` belongs to `plan`, or to the plan from which that was shrunk.
+std::string size_with_machines(const PlanSize& size, const RunPlan& plan) {
+  const std::string machines =
+      subject_of(plan).runs_log() ? count_text(size.members, "member") : machines_text(plan);
+  return machines + ", " + to_string(size);
+}
+
+std::string progress_of(std::string_view doing, const PlanSize& size, const PlanRunner& runner) {
+  return fmt::format("{}: {} faults, {} operations; {} runs, {} s",
+                     doing,
+                     size.faults,
+                     size.operations,
+                     grouped(runner.runs()),
+                     runner.real_ns() / kSecond);
+}
+
+// Returns the plan without any fault, operation or unusual setting.
+RunPlan bare_plan(RunPlan plan) {
+  plan.faults.clear();
+  plan.operations.clear();
+  plan.world.length = Duration::milliseconds(1);
+  for (const auto& [name, value] : scenarios::list_unusual_settings(plan))
+    scenarios::reset_setting(plan, name);
+  return plan;
+}
+
+// Shrinks `plan`, which has given the result `failed`.
+RunPlan shrink_plan(const RunPlan& plan,
+                    const SeedRecord& failed,
+                    const scenarios::ShrinkHooks& hooks) {
+  // A server often fails by itself, for example because it never starts.  Its runs are slow, so one
+  // run that shows this is worth trying first.
+  if (subject_of(plan).kind() == scenarios::Subject::Kind::kProgram) {
+    RunPlan bare = bare_plan(plan);
+    if (validate(bare).empty() && hooks.first_failing({1, [&](std::size_t) { return bare; }, {}}))
+      return bare;
+  }
+  return scenarios::shrink(plan, failure_point(failed), hooks);
+}
+
 }  // namespace
 
 std::string settings_text(const RunPlan& plan) {
@@ -36,16 +87,16 @@ std::string settings_text(const RunPlan& plan) {
 }
 
 PlanSize size_of(const RunPlan& plan, const SeedRecord& record) {
+  const std::size_t other_faults = faults_among_operations(plan);
   return {.members = static_cast<std::size_t>(plan.world.nodes),
-          .faults = plan.faults.size(),
-          .operations = plan.operations.size(),
+          .faults = plan.faults.size() + other_faults,
+          .operations = plan.operations.size() - other_faults,
           .settings = scenarios::list_unusual_settings(plan).size(),
           .events = record.found.empty() ? 0 : record.found.front().event};
 }
 
 std::string to_string(const PlanSize& size) {
-  std::string text = fmt::format("{} members, {} faults, {} operations, {} non-default settings",
-                                 size.members,
+  std::string text = fmt::format("{} faults, {} operations, {} non-default settings",
                                  size.faults,
                                  size.operations,
                                  size.settings);
@@ -54,7 +105,13 @@ std::string to_string(const PlanSize& size) {
 }
 
 tl::expected<Shrunk, std::string> shrink(const RunPlan& plan, const ShrinkOptions& options) {
-  PlanRunner plan_runner({.jobs = options.jobs, .budget = options.budget});
+  RunProgress progress(subject_of(plan));
+  std::string doing = "shrinking";
+  PlanSize size = size_of(plan, {});
+  PlanRunner plan_runner({.jobs = options.jobs, .budget = options.budget, .on_tick = [&] {
+                            if (!options.progress || !progress.is_due()) return;
+                            progress.show(progress_of(doing, size, plan_runner));
+                          }});
   const auto first = plan_runner.play(plan, PlanRunner::Until::kViolation);
   if (!first) return tl::unexpected<std::string>("interrupted");
   const auto name = name_of(*first);
@@ -65,23 +122,16 @@ tl::expected<Shrunk, std::string> shrink(const RunPlan& plan, const ShrinkOption
   Shrunk shrunk;
   shrunk.name = *name;
   shrunk.before = size_of(plan, *first);
-  ProgressLine line;
   scenarios::ShrinkHooks hooks;
   hooks.first_failing = [&](const scenarios::ShrinkCandidates& candidates) {
     return plan_runner.first_failing(candidates, *name);
   };
   hooks.stopped = [&] { return plan_runner.stopped(); };
   hooks.improved = [&](const RunPlan& smaller, std::string_view pass) {
-    if (!options.progress || !line.is_due()) return;
-    line.show(fmt::format("shrinking ({}): {} faults, {} operations, {} members; {} runs, {} s",
-                          pass,
-                          smaller.faults.size(),
-                          smaller.operations.size(),
-                          smaller.world.nodes,
-                          grouped(plan_runner.runs()),
-                          plan_runner.real_ns() / kSecond));
+    doing = fmt::format("shrinking ({})", pass);
+    size = size_of(smaller, {});
   };
-  shrunk.plan = scenarios::shrink(plan, failure_point(*first), hooks);
+  shrunk.plan = shrink_plan(plan, *first, hooks);
   shrunk.complete = !plan_runner.stopped();
   const auto last = plan_runner.play(shrunk.plan, PlanRunner::Until::kEnd);
   if (!last) return tl::unexpected<std::string>("interrupted");
@@ -89,8 +139,10 @@ tl::expected<Shrunk, std::string> shrink(const RunPlan& plan, const ShrinkOption
   shrunk.record.members = member_count(shrunk.plan);
   shrunk.events = std::exchange(shrunk.record.events, {});
   shrunk.after = size_of(shrunk.plan, shrunk.record);
-  if (options.explain) {
-    plan_runner.extend(*options.explain);
+  if (options.explain && shrunk.complete) {
+    doing = "explaining";
+    size = shrunk.after;
+    plan_runner.limit(*options.explain);
     shrunk.explanation = explain(shrunk.plan, *name, plan_runner);
   }
   shrunk.runs = plan_runner.runs();
@@ -99,6 +151,7 @@ tl::expected<Shrunk, std::string> shrink(const RunPlan& plan, const ShrinkOption
 }
 
 std::string small_path_of(const std::string& path) {
+  if (path.ends_with(".small.plan")) return path;
   constexpr std::string_view kEnding = ".plan";
   const std::string_view stem = path.ends_with(kEnding)
                                     ? std::string_view(path).substr(0, path.size() - kEnding.size())
@@ -107,18 +160,20 @@ std::string small_path_of(const std::string& path) {
 }
 
 std::string write_small_plan(const Shrunk& shrunk, const std::string& path) {
-  return write_plan_file(
-      path, shrunk.plan, shrunk.record, fmt::format("shrunk from {}\n", to_string(shrunk.before)));
+  const std::string about = "shrunk from " + size_with_machines(shrunk.before, shrunk.plan) + "\n";
+  return write_plan_file(path, shrunk.plan, shrunk.record, about);
 }
 
 std::string story_of(const Shrunk& shrunk) {
   return fmt::format("{}\n  from {}\n  to   {}\n  {} runs in {}{}\n",
                      to_string(shrunk.name),
-                     to_string(shrunk.before),
-                     to_string(shrunk.after),
+                     size_with_machines(shrunk.before, shrunk.plan),
+                     size_with_machines(shrunk.after, shrunk.plan),
                      grouped(shrunk.runs),
                      seconds_text(shrunk.real_ns),
-                     shrunk.complete ? "" : "; stopped early, so a smaller run may exist") +
+                     shrunk.complete ? ""
+                                     : "; stopped early, so a smaller run may exist; to go on, "
+                                       "`shrink` the plan file below") +
          small_run_text(shrunk);
 }
 
@@ -152,7 +207,9 @@ std::string where_text(const std::string& program, const std::string& path) {
 int shrink_command(const ShrinkCommand& command) {
   const auto file = load_run(command.what, command.choice);
   if (!file) return complain("shrink", file.error());
-  const auto shrunk = shrink(file->plan, command.options);
+  ShrinkOptions options = command.options;
+  if (options.explain && options.budget) options.explain = options.budget;
+  const auto shrunk = shrink(file->plan, options);
   if (!shrunk && interrupt_signal() != 0) {
     print_text("interrupted\n");
     return 128 + interrupt_signal();

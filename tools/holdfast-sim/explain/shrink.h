@@ -19,20 +19,20 @@ namespace holdfast::tools {
 
 struct ShrinkOptions {
   unsigned jobs = 1;
-  // The real time allowed for shrinking.  When it is used up, the smallest plan so far is the
-  // result.
+  // The real time allowed for shrinking and explaining.  When it is used up, the smallest plan so
+  // far is played for the report, and is the result.
   std::optional<Duration> budget;
-  // The additional real time allowed for explaining the failure (explain.h).  If absent, no
+  // The most real time for explaining the failure (explain.h), within `budget`.  If absent, no
   // explanation is produced.
   std::optional<Duration> explain = Duration::seconds(20);
-  // If true, a progress line is shown when the output is a terminal.
+  // If true, the progress is shown (base/progress.h).
   bool progress = true;
 };
 
 PlanSize size_of(const scenarios::RunPlan& plan, const SeedRecord& record);
 
-// Formats the size, for example as "5 members, 23 faults, 120 operations, 14 unusual settings, 8213
-// events".
+// Formats the size without the number of members, for example as "23 faults, 120 operations, 14
+// non-default settings, 8213 events".
 std::string to_string(const PlanSize& size);
 
 struct Shrunk {
@@ -71,7 +71,7 @@ struct ShrinkCommand {
   std::string program = "holdfast-sim";
 };
 
-// Returns the path for the shrunk version of a plan file: "a.plan" gives "a.small.plan".
+// Returns the path for a shrunk plan file.  Both "a.plan" and "a.small.plan" give "a.small.plan".
 std::string small_path_of(const std::string& path);
 
 // Writes the shrunk plan to `path`.  Returns an error message, or an empty string on success.

@@ -13,13 +13,13 @@
 
 #include "real/program/build.h"
 #include "real/program/interrupt.h"
-#include "real/program/progress_line.h"
 #include "sim/fingerprint.h"
 
 #include "scenarios/catalog/overrides.h"
 #include "tools/holdfast-sim/base/plan_file_writer.h"
 #include "tools/holdfast-sim/base/pool.h"
 #include "tools/holdfast-sim/base/print.h"
+#include "tools/holdfast-sim/base/progress.h"
 #include "tools/holdfast-sim/base/text.h"
 #include "tools/holdfast-sim/base/timeline_text.h"
 #include "tools/holdfast-sim/run/fault_coverage.h"
@@ -238,7 +238,7 @@ class Loop {
 
   void take(SeedRecord record) {
     if (!record.output.empty()) {
-      line_.emplace();
+      line_.emplace(*campaign_.choice.subject);
       print_error("seed {} wrote:\n{}", std::to_string(record.seed), record.output);
     }
     if (campaign_.guide != nullptr) campaign_.guide->note(record);
@@ -262,7 +262,7 @@ class Loop {
       add(account_.undecided_reasons, {{record.note.substr(0, details) + hint, 1}});
       // If only one seed is run, its result is printed elsewhere, so this line would repeat it.
       if (campaign_.names_undecided && campaign_.seeds.count > 1) {
-        line_.emplace();
+        line_.emplace(*campaign_.choice.subject);
         print_text("seed {} is undecided: {}\n", record.seed, record.note);
       }
     } else {
@@ -299,7 +299,7 @@ class Loop {
     failed.record = std::move(record);
     if (!count(failed)) return;
     write_decisions(failed);
-    line_.emplace();
+    line_.emplace(*campaign_.choice.subject);
     print_text("{}",
                campaign_.describe_failure
                    ? campaign_.describe_failure(failed)
@@ -336,7 +336,7 @@ class Loop {
   Player player_;
   // `line_` is replaced before other output is printed, because its destructor erases the progress
   // line from the terminal.
-  std::optional<ProgressLine> line_{std::in_place};
+  std::optional<RunProgress> line_{std::in_place, *campaign_.choice.subject};
   const std::int64_t began_ns_ = now_ns();
   std::int64_t kept_ns_ = 0;
   // `account_` counts the outcomes, and `figures_` sums the statistics of this campaign's runs.
@@ -378,13 +378,14 @@ std::vector<Campaign> campaigns_of(const Campaign& campaign) {
 }
 
 void print_banner(const Campaign& campaign, std::string_view seeds) {
-  print_text("{} (a hash of the simulated code)\nscenario {}, profile {}, {}, {} job{}\n",
-             program_line(campaign.choice.subject->code_digest()),
-             campaign.choice.scenario->name,
-             name_of(campaign.choice.profile),
-             seeds,
-             campaign.jobs,
-             campaign.jobs == 1 ? "" : "s");
+  print_text(
+      "{} (a hash of the simulator and what it tests)\nscenario {}, profile {}, {}, {} job{}\n",
+      program_line(campaign.choice.subject->code_digest()),
+      campaign.choice.scenario->name,
+      name_of(campaign.choice.profile),
+      seeds,
+      campaign.jobs,
+      campaign.jobs == 1 ? "" : "s");
   if (const Choice& choice = campaign.choice; choice.scenario->draw == scenarios::draw_swarm) {
     for (const auto& [name, value] : choice.settings) {
       if (scenarios::suits_every_run(name, value)) continue;

@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <cstdlib>
 
 #include <fmt/format.h>
 
@@ -109,6 +110,21 @@ Rows short_figures_of(const Summary& totals) {
   return rows;
 }
 
+// Warns of the calls of a server's test that have mostly not succeeded, unless many have.
+std::string few_successes_text(const Summary& totals) {
+  constexpr std::uint64_t kMany = 1000;
+  std::string text;
+  for (const auto& [name, ok, failed, unknown] : totals.calls) {
+    if (ok >= kMany || ok >= failed + unknown) continue;
+    text += fmt::format(
+        "only {} of {} calls of '{}' succeeded\n", ok, grouped(ok + failed + unknown), name);
+  }
+  if (text.empty()) return text;
+  return text +
+         "  so little was tested; raise `calls_min` or `timeout`, or see "
+         "docs/test/server-faults.md#when-few-calls-succeed\n";
+}
+
 // A failure of determinism shows only when two runs are compared, so its replay needs --twice.
 std::string_view replay_flags(const FailedSeed& failed) {
   return failed.record.divergence.empty() ? "" : " --twice";
@@ -121,13 +137,13 @@ std::string seed_line(const FailedSeed& failed, std::string_view program, std::s
 }  // namespace
 
 std::string progress_text(const Summary& totals) {
-  return fmt::format("{} seeds, {} seeds/s, {}x real time, {} events/s, {} failed, {} points",
+  return fmt::format("{} seeds, {} seeds/s, {}x real time, {} events/s, {} failed{}",
                      grouped(totals.seeds),
                      rate(totals.seeds, totals),
                      speed(totals),
                      rate(totals.events, totals),
                      totals.failed,
-                     points_reached(totals));
+                     totals.points.empty() ? "" : ", " + points_reached(totals) + " points");
 }
 
 std::string replay_line(const FailedSeed& failed,
@@ -187,6 +203,8 @@ Rows call_rows(const Summary& totals) {
         (count.name.find(' ') == std::string::npos ? "reported " : "") + count.name,
         fmt::format("{} times, in {} seeds", grouped(count.times), grouped(count.runs)));
   }
+  if (std::ranges::any_of(rows, [](const auto& row) { return row.first.starts_with("refused "); }))
+    rows.emplace_back("note", "a refused system call matters only if you test what needs it");
   return rows;
 }
 
@@ -215,10 +233,11 @@ std::string whole_text(const Summary& totals, std::string_view real_time) {
 }
 
 std::string success_text(const Summary& totals, const scenarios::Subject& subject) {
-  return fmt::format("{} passed: {} in {}\n",
+  return fmt::format("{} passed: {} in {}\n{}",
                      count_text(totals.passed, subject.runs_log() ? "cluster" : "run"),
                      rounded_time_text(totals.simulated_ns, "simulated "),
-                     rounded_time_text(totals.real_ns));
+                     rounded_time_text(totals.real_ns),
+                     std::getenv(kExecFileVariable) != nullptr ? few_successes_text(totals) : "");
 }
 
 std::string summary_text(const Summary& totals, Detail detail) {
