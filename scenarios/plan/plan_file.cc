@@ -129,6 +129,9 @@ tl::expected<const Subject*, std::string> subject_in(const sim::Plan& file, Subj
     if (key == kName || key == kProtocol) name = value;
   const Subject* const subject = find_subject(subjects, name);
   if (subject != nullptr || subjects.empty() || !subjects.front()->has_user_code()) return subject;
+  // The test of a server is named after its file, and a changed copy of that file checks a fix.
+  if (subjects.size() == 1 && subjects.front()->kind() == Subject::Kind::kProgram)
+    return subjects.front();
   return Error("this program has no simulation '" + name +
                "'; use the program that wrote the file, or `holdfast-sim exec " + name + ".toml`");
 }
@@ -360,6 +363,7 @@ tl::expected<PlanFile, std::string> parse_plan_lines(std::string_view text,
     if (!problem.empty()) return Error(at_line(scenario_lines.at(i), problem));
   }
   if (std::string problem = scenario.finish(file); !problem.empty()) return Error(problem);
+  if (has_requests) plan.scenario = (*subject)->scenarios().front().name;
   if (std::string problem = validate(plan); !problem.empty()) return Error(problem);
   return file;
 }
