@@ -88,10 +88,62 @@ class FrameOrder {
   std::map<std::pair<NodeId, NodeId>, std::uint64_t> delivered_;
 };
 
+// A copy of a disk's files, from which a later boot can tell what a loss of power has destroyed.
+struct FilesAtCrash {
+  explicit FilesAtCrash(const sim::FileSystem& disk) {
+    const sim::FileSystemImage image = disk.snapshot();
+    directories = image.directories;
+    for (const auto& [path, bytes] : image.files)
+      files.emplace(path, *disk.find(path));
+  }
+
+  std::vector<std::string> directories;
+  std::map<std::string, sim::File> files;
+};
+
+// Returns File::bytes from the offset `at` on, with at most `count` bytes.
+std::string_view part_of(const sim::File& file, std::size_t at, std::size_t count) {
+  return std::string_view(file.bytes).substr(std::min(at, file.bytes.size()), count);
+}
+
+// Says how a loss of power has changed the contents of a file.
+std::string loss_text(const sim::File& before, const sim::File& after) {
+  const auto byte_of = [](const sim::File& file, std::size_t at) {
+    return at < file.bytes.size() ? file.bytes[at] : '\0';
+  };
+  const std::size_t end = std::min<std::size_t>(
+      {before.size(), after.size(), std::max(before.bytes.size(), after.bytes.size())});
+  std::size_t first = end;
+  std::size_t last = 0;
+  bool are_zeros = true;
+  for (std::size_t at = 0; at < end; ++at) {
+    if (byte_of(before, at) == byte_of(after, at)) continue;
+    first = std::min(first, at);
+    last = at;
+    are_zeros = are_zeros && byte_of(after, at) == '\0';
+  }
+  std::vector<std::string> effects;
+  if (first != end) {
+    effects.push_back(fmt::format(
+        "{} between offsets {} and {}", are_zeros ? "zeros" : "other bytes", first, last + 1));
+  }
+  if (after.size() != before.size())
+    effects.push_back(fmt::format("{} bytes long instead of {}", after.size(), before.size()));
+  if (effects.empty()) return "";
+  const auto is_lost_by_failed_sync = [&](const sim::File::Change& change) {
+    return change.forgotten &&
+           part_of(before, change.at, change.written) != part_of(after, change.at, change.written);
+  };
+  return fmt::format("(now {}){}",
+                     fmt::join(effects, ", and "),
+                     std::ranges::any_of(before.unsynced, is_lost_by_failed_sync)
+                         ? ", because a sync of it failed"
+                         : "");
+}
+
 // Adds to the timeline what a loss of power has done to the files.
-void note_losses(const sim::FileSystemImage& before,
-                 const sim::FileSystemImage& after,
-                 Tracer& tracer) {
+void note_losses(const FilesAtCrash& before, const sim::FileSystem& disk, Tracer& tracer) {
+  const sim::FileSystemImage after = disk.snapshot();
   const auto note = [&](const std::string& text) {
     tracer.record(kUserNote, {}, "crashed_disk " + text);
   };
@@ -108,14 +160,13 @@ void note_losses(const sim::FileSystemImage& before,
   }
   // All lost files are named in one line, because a shortened timeline has room for only one.
   std::vector<std::string> lost;
-  for (const auto& [path, bytes] : before.files) {
+  for (const auto& [path, file] : before.files) {
     const auto kept = after.files.find(path);
     if (kept == after.files.end()) {
       if (is_kept(parent_of(path))) lost.push_back(path);
-    } else if (kept->second != bytes) {
-      note(fmt::format("has lost changes of {} from byte {} on",
-                       path,
-                       std::ranges::mismatch(bytes, kept->second).in1 - bytes.begin()));
+    } else if (kept->second != file.bytes) {
+      const std::string loss = loss_text(file, *disk.find(path));
+      if (!loss.empty()) note(fmt::format("has lost changes of {} {}", path, loss));
     }
   }
   if (!lost.empty()) {
@@ -237,10 +288,30 @@ class Run final : private sim::NodeFactory {
     }
     summary.undecided = (summary.undecided || !is_over_) && !summary.violation;
     if (summary.violation) summary.note = summary.violation->at_end ? progress_notes() : "";
+    if (hooks_.until_event != 0 && world_.events() >= hooks_.until_event)
+      summary.note += "stopped at the event asked for" + machine_notes();
     return summary;
   }
 
  private:
+  // Describes each machine and its files.  Each line begins with a line break.
+  std::string machine_notes() {
+    std::string text;
+    for (NodeId id{1}; id.value <= protocol_.nodes; ++id.value) {
+      const char* const state = !world_.up(id) ? "down" : world_.paused(id) ? "paused" : "up";
+      text += fmt::format("\n  node {}: {}", id.value, state);
+      if (files_at_crash_.contains(id))
+        text += "; its files show the loss of power only after its next start";
+      const sim::FileSystem& disk = world_.disk(id).file_system();
+      for (const auto& [path, bytes] : disk.snapshot().files) {
+        const std::shared_ptr<sim::File> file = disk.find(path);
+        const char* const remark = file->unsynced.empty() ? "" : ", with unsynced changes";
+        text += fmt::format("\n    {}: {} bytes{}", path, file->size(), remark);
+      }
+    }
+    return text;
+  }
+
   void begin_plan() {
     const Duration start = world_.now() - Instant();
     std::vector<sim::Fault> faults = plan_.faults;
@@ -369,7 +440,7 @@ class Run final : private sim::NodeFactory {
   std::unique_ptr<Process> boot(NodeId id, const Ports& ports, Files& files) override {
     callers_.on_boot(id);
     if (const auto before = files_at_crash_.extract(id))
-      note_losses(before.mapped(), world_.disk(id).snapshot(), ports.tracer);
+      note_losses(before.mapped(), world_.disk(id).file_system(), ports.tracer);
     auto life = std::make_unique<Life>(
         Surroundings{variant_, world_, callers_, run_recorder_, order_}, id, ports, files);
     lives_[id] = life.get();
@@ -380,7 +451,7 @@ class Run final : private sim::NodeFactory {
   // Copying is slow, so it is done only if a timeline or a trace is wanted.
   void power_failed(NodeId id) override {
     if (!variant_.has_saves && (run_recorder_.wants_frames() || hooks_.watcher != nullptr))
-      files_at_crash_[id] = world_.disk(id).snapshot();
+      files_at_crash_.insert_or_assign(id, FilesAtCrash(world_.disk(id).file_system()));
   }
 
   void wiped(NodeId id) override {
@@ -410,7 +481,7 @@ class Run final : private sim::NodeFactory {
   // This has the latest boot of each node.  A pointer is valid only while its node is up.
   std::map<NodeId, Life*> lives_;
   std::map<std::string, std::int64_t> requests_;
-  std::map<NodeId, sim::FileSystemImage> files_at_crash_;
+  std::map<NodeId, FilesAtCrash> files_at_crash_;
   int wipes_ = 0;
   bool is_over_ = false;
   // The world is declared last, because its destructor ends processes that use the other fields.

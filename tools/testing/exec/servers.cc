@@ -33,6 +33,7 @@ using testing::Role;
 constexpr int kTimeoutsPerCommand = 100;
 constexpr int kKilled = 128 + SIGKILL;
 constexpr const char* kWrongExit = "wrong_exit";
+constexpr const char* kFirstFails = "first_fails";
 // These are marker files.  kFilledMark says that a new disk has got its initial files, and
 // kSyncedMark that those files are durable.
 constexpr const char* kFilledMark = "/.filled";
@@ -99,7 +100,7 @@ void fill_disk(const ServerTest& test, ProgramContext& context) {
     for (const Words& words : test.first) {
       if (context.self().value > test.program.nodes) break;
       const int status = context.run(command_of(test, words, values_of(context))).status;
-      if (status != 0 && !context.disk_has_failed()) context.emit(kWrongExit, {status, 1});
+      if (status != 0 && !context.disk_has_failed()) context.emit(kFirstFails, {status});
       if (status != 0) ::_exit(status);
     }
     require(::syncfs(root) == 0 && ::creat(kFilledMark, 0644) >= 0);
@@ -253,11 +254,11 @@ void perform(const ServerTest& test,
 }
 
 std::string judge_exit(testing::JudgeMemory&, const testing::Observation& observation) {
-  if (observation.what != kWrongExit) return "";
+  if (observation.what != kWrongExit && observation.what != kFirstFails) return "";
   const auto status = static_cast<int>(observation.values.at(0));
   if (status == 128 + SIGPIPE)
     return "SIGPIPE has killed a program: it wrote to a closed connection";
-  const bool is_first = observation.values.size() > 1;
+  const bool is_first = observation.what == kFirstFails;
   return fmt::format("a command{} has ended with the status {}{}",
                      is_first ? " of `first`" : "",
                      status,

@@ -33,13 +33,15 @@ class DiskCopy {
 };
 
 struct FirstDisks {
-  // A node has no copy if its commands have failed, or have used the network, because the disk
-  // might then depend on the state of another machine.  Such a node runs them in each run.
+  // A node has no copy if its commands have used the network, because the disk might then depend
+  // on the state of another machine.  Such a node runs them in each run.
   std::map<NodeId, DiskCopy> copies = {};
   // The time until the last copy was made.  The date of later runs is later by this much, so that
   // no file or certificate comes from the future.
   Duration took = {};
   std::set<std::string> real_files = {};
+  // Says which command has failed, if one has.  No run can be played then.
+  std::string problem = {};
 };
 
 // Watches the run that makes the disks.  It halts each node before its server starts.

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <map>
 
+#include "tools/holdfast-sim/base/text.h"
+
 namespace holdfast::posix {
 namespace {
 
@@ -61,20 +63,34 @@ bool is_undone_by(const TimelineLine& change, const TimelineLine& loss) {
          loss.words.find(path + ",") != std::string::npos;
 }
 
-// Marks a loss on the disk, with the crash, the fault and the last change that led to it.
+// Returns true if `line` is a failed sync of the file that `loss` names.
+bool is_failed_sync_of(const TimelineLine& line, const TimelineLine& loss) {
+  const std::size_t end = line.words.find(": EIO");
+  return line.name.ends_with("sync") && end != std::string::npos &&
+         loss.words.find(" " + line.words.substr(0, end) + " ") != std::string::npos;
+}
+
+// Marks a loss on the disk, with the crash and the fault that led to it.  Also marks the sync whose
+// failure caused the loss, or else the last change of the file.
 void mark_loss(Story& story, std::size_t at) {
   TimelineLine& loss = story[at].line;
   loss.mark = LineMark::kCause;
-  const auto mark_last = [&](const auto& is_wanted) {
+  const auto mark_last = [&](const auto& is_wanted) -> const TimelineLine* {
     for (std::size_t i = at; i-- > 0;) {
       if (story[i].line.node != loss.node || !is_wanted(story[i])) continue;
       story[i].line.mark = LineMark::kCause;
       if (story[i].line.kind == LineKind::kNote) story[i].line.kind = LineKind::kUnsynced;
-      return;
+      return &story[i].line;
     }
+    return nullptr;
   };
   mark_last([](const StoryLine& each) { return each.line.name == "crashed"; });
-  mark_last([&](const StoryLine& each) { return is_undone_by(each.line, loss); });
+  if (!blames_failed_sync(loss)) {
+    mark_last([&](const StoryLine& each) { return is_undone_by(each.line, loss); });
+  } else if (const TimelineLine* const sync = mark_last(
+                 [&](const StoryLine& each) { return is_failed_sync_of(each.line, loss); })) {
+    loss.words += ", last at " + tools::seconds_text(sync->at.ns());
+  }
   mark_last([](const StoryLine& each) {
     const auto* fault = std::get_if<StoryLine::FaultAt>(&each.detail);
     return each.line.name == "struck" ||
@@ -100,6 +116,11 @@ std::vector<std::size_t> losses_in(const Story& story, const std::vector<std::ui
 }
 
 }  // namespace
+
+bool blames_failed_sync(const TimelineLine& line) {
+  return line.name == "crashed_disk" &&
+         line.words.find(", because a sync of it failed") != std::string::npos;
+}
 
 void bring_out_causes(testing::user::RunSummary& summary) {
   Story& story = summary.story;

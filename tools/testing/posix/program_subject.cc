@@ -179,6 +179,13 @@ void name_source_lines(scenarios::Timeline& timeline) {
     std::getline(named, line.words);
 }
 
+std::string last_output_text(NodeId id, const std::deque<std::string>& lines, std::size_t count) {
+  std::string text;
+  for (std::size_t i = lines.size() - std::min(count, lines.size()); i < lines.size(); ++i)
+    text += fmt::format("node {} last {:.200}\n", id.value, tools::printable_line(lines[i]));
+  return text;
+}
+
 class ProgramSubject final : public tools::ProtocolSubject {
  public:
   struct Parts {
@@ -216,7 +223,9 @@ class ProgramSubject final : public tools::ProtocolSubject {
                   .failure = properties::FailureClass::kLiveness,
                   .statement = "after the faults have ended, every node works again",
                   .reference = "docs/test/servers.md",
-                  .impact = "the cluster is one node short until an operator steps in"});
+                  .impact = parts.program.nodes > 1
+                                ? "the cluster is one node short until an operator steps in"
+                                : "the server is of no use until an operator steps in"});
   }
 
   std::vector<std::string> left_out() const override {
@@ -281,8 +290,7 @@ class ProgramSubject final : public tools::ProtocolSubject {
     std::erase_if(rest.operations, is_strike);
     const std::string problem = ProtocolSubject::validate(rest);
     // Every command validates a plan before it forks its workers, so these all share the disks.
-    if (problem.empty()) first_disks();
-    return problem;
+    return problem.empty() ? first_disks().problem : problem;
   }
 
   scenarios::RunResult run(const scenarios::RunPlan& plan,
@@ -304,13 +312,15 @@ class ProgramSubject final : public tools::ProtocolSubject {
       result.story.hint =
           "This disk promises only what POSIX does.  To play seeds on one like ext4, "
           "use `run --set disk.directories=journaled`.";
+    if (std::ranges::any_of(result.story.lines, blames_failed_sync))
+      result.story.hint =
+          "After a failed sync, Linux may never write that data, even if later syncs succeed "
+          "(docs/test/server-faults.md#failed-syncs).";
     // If a run stops making progress, its timeline shows only how that began.  So each node's last
     // output is added, to show the state at the end.
     if (result.exit_code == exit_code(properties::FailureClass::kLiveness))
       for (const auto& [id, lines] : effects_.last_output)
-        for (const std::string& line : lines)
-          result.note +=
-              fmt::format("node {} last {:.200}\n", id.value, tools::printable_line(line));
+        result.note += last_output_text(id, lines, 3);
     result.real_files = hashes_of(effects_.real_files);
     return result;
   }
@@ -343,8 +353,19 @@ class ProgramSubject final : public tools::ProtocolSubject {
     plan.world.disk.directories = sim::DirectoryModel::kJournaled;
     user::RunRecorder recorder(description_, user::Telling::kNothing);
     DiskMaker maker(parts_.program, recorder, disks);
-    play_watched(plan, recorder, maker, {.until_violation = true});
+    const std::optional<user::Violation> failure =
+        play_watched(plan, recorder, maker, {.until_violation = true}).violation;
     disks.real_files = effects_.real_files;
+    // A crash is left to the seeds, whose reports have the stack and the timeline.
+    if (!failure || failure->judge.empty() || failure->is_crash) return disks;
+    const std::deque<std::string>& lines = effects_.last_output[failure->node];
+    disks.problem =
+        fmt::format("{}:{}: without any fault, {}; correct the command or its files\n{}",
+                    parts_.executables.site.file,
+                    parts_.executables.site.line,
+                    failure->text,
+                    last_output_text(failure->node, lines, lines.size()));
+    disks.problem.pop_back();
     return disks;
   }
 
@@ -356,7 +377,9 @@ class ProgramSubject final : public tools::ProtocolSubject {
     user::RunSummary summary = play_watched(plan, recorder, servers, hooks);
     effects_.real_files.insert(first_disks().real_files.begin(), first_disks().real_files.end());
     goals_ = servers.goals();
-    if (runs_executables() && summary.violation) bring_out_causes(summary);
+    if (!runs_executables() || !summary.violation) return summary;
+    servers.name_hung_starts(*summary.violation);
+    bring_out_causes(summary);
     return summary;
   }
 

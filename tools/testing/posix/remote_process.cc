@@ -137,7 +137,7 @@ void RemoteProcess::perform(Message output) {
     context_.role(text);
   } else if (kind == kNote) {
     if (text.starts_with("prints ") || text.starts_with("ends ") || text.starts_with("refuses ")) {
-      constexpr std::size_t kLinesKept = 3;
+      constexpr std::size_t kLinesKept = 10;
       std::deque<std::string>& lines = effects_.last_output[context_.self()];
       std::erase(lines, text);
       lines.push_back(text);

@@ -6,6 +6,9 @@
 
 #include "sim/plan/text.h"
 
+#include "tools/holdfast-sim/base/text.h"
+#include "tools/testing/posix/kernel/tcp.h"
+
 namespace holdfast::posix {
 namespace {
 
@@ -80,6 +83,7 @@ void ServerRun::begin_plan() {
 
 void ServerRun::on_ready(NodeId id) {
   const testing::Program& program = parts_.program;
+  restarts_[id].reset();
   if (!ready_.insert(id).second || std::ssize(ready_) < program.nodes) return;
   stage_->world.at(now(), [this, &program] {
     parts_.recorder.hear(now(), {NodeId{}, "ready", {}});
@@ -104,6 +108,7 @@ void ServerRun::on_boot(testing::NodeContext& context, BootSettings& settings) {
   if (server.up_since) server = {};
   const Duration delay = delay_after(server.ends, parts_.program.timeout);
   server.up_since = now() + delay;
+  if (restarts_.contains(id)) restarts_[id] = server.up_since;
   settings.start_delay_ns = delay.ns();
   settings.awaits_ready = parts_.executables.awaits_ready && !ready_.contains(id);
 }
@@ -117,6 +122,8 @@ bool ServerRun::allows(testing::NodeContext& context, const Message& output) {
   constexpr std::string_view kPrints = "prints ";
   if (output.kind == kNote && output.text.starts_with(kPrints))
     on_printed(context, std::string_view(output.text).substr(kPrints.size()));
+  if (output.kind == kSend && parts_.executables.ready_text.empty() && has_data(output.text))
+    restarts_[writer_].reset();
   if (output.kind == kExit) on_exit(static_cast<int>(output.numbers[0]));
   if (!healed_at_ || now() >= *healed_at_) return true;
   const std::optional<Strikes::Hit> hit = strikes_.before(writer_, output);
@@ -192,6 +199,23 @@ void ServerRun::fail_to_serve(const std::string& text) {
   parts_.recorder.object(
       {.judge = std::string(testing::user::kNodesServe), .text = text, .at = now(), .at_end = true},
       "ended");
+}
+
+void ServerRun::name_hung_starts(testing::user::Violation& violation) const {
+  if (violation.judge != testing::user::kCallsSucceed &&
+      violation.judge != testing::user::kNodesServe)
+    return;
+  std::string text;
+  for (const auto& [id, restart] : restarts_) {
+    if (!restart) continue;
+    text += fmt::format("\nNode {} has not become ready since its last start at {}: {}.",
+                        id.value,
+                        tools::seconds_text(restart->ns()),
+                        parts_.executables.ready_text.empty()
+                            ? "it has sent no data"
+                            : "it has not printed the text of `ready`");
+  }
+  if (!text.empty()) violation.text = violation.text.substr(0, violation.text.find('\n')) + text;
 }
 
 void ServerRun::begin_call(testing::Call& call) {

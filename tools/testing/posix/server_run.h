@@ -46,6 +46,10 @@ class ServerRun final : public MachineWatcher, private Findings {
   // How often the run has met each goal of Findings::count_goal().
   const std::map<std::string, std::uint64_t>& goals() const { return goals_; }
 
+  // If the run has made no progress, and a server has not become ready after a restart, this
+  // replaces the violation's advice by that fact.
+  void name_hung_starts(testing::user::Violation& violation) const;
+
  private:
   struct Server {
     // When the server was last started, unless it has ended by itself since.
@@ -83,6 +87,10 @@ class ServerRun final : public MachineWatcher, private Findings {
   NodeId writer_;
   std::map<NodeId, Server> by_node_;
   std::set<NodeId> ready_;
+  // The nodes that have been ready at some time.  The command `ready` runs only until it first
+  // succeeds, so without a text for `ready`, a node counts as ready once it sends data.  The value
+  // is the time of the node's last start, unless the node has been ready since.
+  std::map<NodeId, std::optional<Instant>> restarts_;
   // The end of the faults.  It is known once the plan has begun.
   std::optional<Instant> healed_at_;
   std::map<std::string, std::uint64_t> goals_;

@@ -252,10 +252,7 @@ scenarios::RunResult ProtocolSubject::run(const RunPlan& plan,
   user::RunSummary summary =
       play(plan, hooks.keeps_timeline ? Telling::kStory : Telling::kNothing, hooks);
   scenarios::RunResult result = result_of(summary);
-  if (summary.undecided && summary.note.empty()) {
-    const bool was_stopped = hooks.until_event != 0 && summary.counters.events >= hooks.until_event;
-    result.note = was_stopped ? "stopped at the event asked for" : "its events ran out";
-  }
+  if (summary.undecided && summary.note.empty()) result.note = "its events ran out";
   if (!summary.violation) return result;
   if (hooks.at_violation) hooks.at_violation(result.violations);
   // Recording a timeline is slow, so only a failed run is played again for it.
