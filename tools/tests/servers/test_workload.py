@@ -210,8 +210,12 @@ def test_first_runs_once_for_all_seeds(simulator):
     assert "/make" not in runs[0]
     assert re.findall(r"1 +prints +(.*)", runs[0])[1:5] == [
         "same 640 2 18", "long 644 1 5000", "700", "1"]
-    told = play(simulator, text.replace('["./make"]', '["false"]'), exit_code=12)
-    assert "a command of `first` has ended with the status 1" in told
+    for command in (("replay", 1), seeds(2), ("sweep", "--shard=0/1", "--seeds=1", "--out=s")):
+        told = play(simulator, text.replace('["./make"]', '["cat", "/typo"]'), *command,
+                    exit_code=2)
+        assert re.search(r": t.toml:\d+: without any fault, a command of `first` has ended with the"
+                         r" status 1.*\nnode 1 last prints .*/typo: No such file", told)
+        assert "settings" not in told
 
 
 def test_first_runs_in_each_seed_if_it_uses_the_network(simulator):
@@ -278,7 +282,7 @@ def test_aimed_crashes_hit_a_short_moment(simulator):
             for jobs in (1, 2)]
     assert runs[0]["fingerprint"] == runs[1]["fingerprint"]
     told = play(simulator, text, *seeds(8, "--shrink"), exit_code=12)
-    assert "to 0 faults and 1 operation" in told
+    assert "to 1 fault and 0 operations" in told
     assert re.search("struck +(after the rename to /old|before the rename to /data)", told)
     plan = re.search(r"replay (\S+small.plan)", told)[1]
     assert "the failure that was recorded" in play(simulator, text, "replay", plan, exit_code=12)
