@@ -97,7 +97,7 @@ def first_simulation():
         check("monotonic" in (shell.folder / "canary.html").read_text(), "the page has the failure")
         report = re.search(r"^shrunk: .*?^  replay: ", text, re.M | re.S)[0].splitlines()
         check(len(report) <= 25 and "..." not in map(str.strip, report), "it is shown whole")
-        verbose = shell.run("./dev sim canary --verbose")[1]
+        verbose = shell.run("./dev sim canary --verbose --shrink")[1]
         for words in ("commit ends", "inevitable from here on", "simulated time"):
             check(words in verbose, f"--verbose adds '{words}':\n{verbose}")
 
