@@ -282,7 +282,8 @@ void FileSystem::write(File& file, std::uint64_t at, std::string_view bytes) {
   if (bytes.empty()) return;
   const std::uint64_t size = file.bytes.size();
   const std::uint64_t end = at + bytes.size();
-  if (file.has_bad_sector(at, end)) file.bad_sector.reset();
+  if (file.bad_sector && *file.bad_sector < end && at < *file.bad_sector + kSectorBytes)
+    file.bad_sector.reset();
   // An overlapping write whose sync has failed gets another chance to become durable: the kernel
   // still has the page in its cache, and writes it again together with the new bytes.
   for (File::Change& change : file.unsynced) {
@@ -444,7 +445,9 @@ void FileSystem::restore(const FileSystemImage& image) {
 }
 
 bool File::has_bad_sector(std::uint64_t from, std::uint64_t to) const {
-  return bad_sector && *bad_sector < to && from < *bad_sector + kSectorBytes;
+  if (!bad_sector || *bad_sector >= size()) return false;
+  const std::uint64_t first = *bad_sector / bad_folio_bytes * bad_folio_bytes;
+  return first < to && from < std::min<std::uint64_t>(first + bad_folio_bytes, size());
 }
 
 void FileSystem::damage(const DamageSite& site, Damage how, std::uint64_t key) {
@@ -462,6 +465,8 @@ void FileSystem::damage(const DamageSite& site, Damage how, std::uint64_t key) {
       return;
     case Damage::kSector:
       file.bad_sector = site.at / kSectorBytes * kSectorBytes;
+      // Most folios have at most 4 KiB, because a larger one spoils all of a small simulated file.
+      file.bad_folio_bytes = std::uint64_t{kSectorBytes} << (key % 32 <= 12 ? key % 32 : key % 4);
       return;
     case Damage::kEnd:
       truncate(file, key % 3 == 0 ? first : site.at);

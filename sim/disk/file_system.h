@@ -79,7 +79,11 @@ struct File {
   std::string attributes;
   // The offset of a sector that cannot be read until it is written.
   std::optional<std::uint64_t> bad_sector;
+  // Linux reads whole folios of its page cache, so the bad sector spoils all of the aligned folio
+  // that holds it.  This is the size of that folio.
+  std::uint64_t bad_folio_bytes = 0;
 
+  // Returns true if a read of the bytes from `from` up to `to` fails.
   bool has_bad_sector(std::uint64_t from, std::uint64_t to) const;
 };
 
@@ -197,8 +201,9 @@ class FileSystem {
   std::optional<std::string> flip_bit(std::string_view pattern, std::uint64_t choice);
 
   // Damages the file at `site`.  kBit flips one bit.  kBlock overwrites the surrounding 512 or 4096
-  // bytes.  kSector makes the sector unreadable.  kEnd cuts the file off there, or at the start of
-  // that block.  `key` seeds the random choices.  Requires: the file has the byte at `site`.
+  // bytes.  kSector makes the surrounding 512 bytes to 2 MiB unreadable, and 512 for the key 0.
+  // kEnd cuts the file off there, or at the start of the block.  `key` seeds the random choices.
+  // Requires: the file has the byte at `site`.
   enum class Damage : std::uint8_t { kBit, kBlock, kSector, kEnd };
   void damage(const DamageSite& site, Damage how, std::uint64_t key);
   void mend_sectors();

@@ -1,5 +1,6 @@
 #include "sim/disk/file_system.h"
 
+#include <algorithm>
 #include <memory>
 #include <set>
 #include <string>
@@ -504,6 +505,33 @@ TEST(FileSystem, AnImageRestoresOldFilesDurably) {
   EXPECT_EQ(files.used_bytes(), 3u);
   files.wipe();
   EXPECT_THAT(names(files, "/"), IsEmpty());
+}
+
+TEST(FileSystem, ABadSectorSpoilsItsFolioUntilItIsWritten) {
+  constexpr std::uint64_t kLargest = 2 << 20;
+  FileSystem files(DirectoryModel::kStrictPosix);
+  const std::shared_ptr<File> file = make_file(files, "/f", std::string(2 * kLargest + 1, 'a'));
+  DamageSite site;
+  site.path = "/f";
+  site.at = 2 * kLargest - 1;
+  std::vector<std::uint64_t> sizes;
+  for (std::uint64_t key = 0; key < 32; ++key) {
+    files.damage(site, FileSystem::Damage::kSector, key);
+    std::uint64_t first = 2 * kLargest;
+    while (file->has_bad_sector(first - 512, first))
+      first -= 512;
+    sizes.push_back(2 * kLargest - first);
+    EXPECT_FALSE(file->has_bad_sector(2 * kLargest, 2 * kLargest + 1)) << key;
+  }
+  EXPECT_EQ(sizes.front(), 512u);
+  EXPECT_EQ(std::ranges::max(sizes), kLargest);
+  EXPECT_GT(std::ranges::count_if(sizes, [](std::uint64_t bytes) { return bytes <= 4096; }), 16);
+
+  files.damage(site, FileSystem::Damage::kSector, 12);
+  files.write(*file, kLargest, "b");
+  EXPECT_TRUE(file->has_bad_sector(kLargest, kLargest + 1));
+  files.write(*file, site.at, "b");
+  EXPECT_FALSE(file->has_bad_sector(0, 2 * kLargest));
 }
 
 TEST(FileSystem, FlipsTheChosenBitOfMatchingFiles) {
