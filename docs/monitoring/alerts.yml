@@ -135,7 +135,7 @@ groups:
         for: 10m
         labels: {severity: page}
         annotations:
-          summary: "{{ $labels.instance }} of {{ $labels.cluster }} cannot fetch entries that damage has destroyed"
+          summary: "{{ $labels.instance }} of {{ $labels.cluster }} cannot fetch entries that damage has destroyed: start the machines that are down, or give the entries up"
           runbook: "operate/disasters.md, Damage"
       - alert: HoldfastScrubOld
         expr: holdfast_scrub_age_seconds > 7 * 86400

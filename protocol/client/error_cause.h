@@ -59,6 +59,7 @@ enum class ErrorCause : std::uint8_t {
   kMachineSilent = 45,
   // The first member list of another change, or of an earlier attempt, is being written.
   kChangeBeginning = 46,
+  kRepairsDirectory = 47,
 
   // Causes of the client library; members never send them.
   kOtherCluster = 201,        // the machine has another cluster id
@@ -66,6 +67,6 @@ enum class ErrorCause : std::uint8_t {
   kRepeatTooLarge = 203,      // with kUnknown: the last attempt was refused for its size
 };
 
-inline constexpr ErrorCause kLastSentCause = ErrorCause::kChangeBeginning;
+inline constexpr ErrorCause kLastSentCause = ErrorCause::kRepairsDirectory;
 
 }  // namespace holdfast::protocol_client

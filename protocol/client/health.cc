@@ -24,6 +24,20 @@ std::string trouble_of(const DiskStatus& disk) {
          size_text(*disk.wanted_bytes) + " needed";
 }
 
+std::string_view shown_status(const MemberStatus& status) {
+  if (status.status == Status::kEmpty && status.is_repairing) return kRepairingName;
+  return status_name(status.status);
+}
+
+bool has_lost_vote(const MemberStatus& status) {
+  return status.status == Status::kEmpty && status.is_repairing && !status.repair_percent;
+}
+
+bool passes_over_lost(const MemberStatus& status) {
+  return status.lost > 0 && status.status == Status::kVoting && !status.service &&
+         !status.waits_for.empty();
+}
+
 std::string out_of_touch_text(Duration age) {
   return "out of touch: it has not been up to date with a coordinator for " +
          std::to_string(age.ns() / 1'000'000'000) + " s";
@@ -47,8 +61,11 @@ std::vector<NodeId> cut_off_among(std::span<const MemberStatus* const> members) 
 }
 
 std::string why_unready(const MemberStatus& status, const Branch& branch) {
-  if (status.lost > 0)
-    return "damage has destroyed " + std::to_string(status.lost) + " positions, which it fetches";
+  if (status.repair_percent) return std::string(kRepairingName) + ": " + status.waits_for;
+  if (status.lost > 0) {
+    return "damage has destroyed " + std::to_string(status.lost) + " positions" +
+           (status.waits_for.empty() ? ", which it fetches" : "; " + status.waits_for);
+  }
   std::string staleness = status.out_of_touch ? out_of_touch_text(branch.age) : "";
   if (staleness.empty() && status.service && !status.service->is_ready)
     staleness = status.service->is_suspended
@@ -60,7 +77,7 @@ std::string why_unready(const MemberStatus& status, const Branch& branch) {
   // A listener has the status EMPTY whatever it has learned, so that word would mislead.
   if (status.status == Status::kEmpty && branch.is_listener) return status.waits_for;
   if (status.status != Status::kVoting) {
-    return std::string(status_name(status.status)) + ": " + status.waits_for;
+    return std::string(shown_status(status)) + ": " + status.waits_for;
   }
   if (!status.refuses_clients.empty()) return status.refuses_clients;
   if (!status.coordinator) return "no coordinator is known";

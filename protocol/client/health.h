@@ -5,6 +5,7 @@
 
 #include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "protocol/client/options.h"
@@ -19,6 +20,19 @@ std::string trouble_of(const DiskStatus& disk);
 // Returns why a machine with this status can neither serve nor redirect clients, or an empty string
 // if the machine is ready.
 std::string why_unready(const MemberStatus& status, const Branch& branch);
+
+// The status that is shown in place of EMPTY during a repair, because the directory is not empty.
+inline constexpr std::string_view kRepairingName = "REPAIRING";
+
+// Returns the name of the machine's status, as operators see it.
+std::string_view shown_status(const MemberStatus& status);
+
+// Returns true if a repair could not save the member's vote, and its recovery has not begun.
+bool has_lost_vote(const MemberStatus& status);
+
+// Returns true if the member works on without lost positions that nobody has supplied.  Its
+// `waits_for` then names them.
+bool passes_over_lost(const MemberStatus& status);
 
 // Says for how long a machine that is out of touch has not been up to date.
 std::string out_of_touch_text(Duration age);

@@ -25,9 +25,15 @@ struct Groups {
   Ids cut_off;
   Ids recovering;
   Ids empty;
+  // The starting members that repair their directories.
+  Ids repairing;
+  // The empty or recovering members whose votes a repair could not save.
+  Ids damaged;
   Ids low;
   Ids coordinators;
   bool refuses = false;
+  // True if so many members are empty or recover that the rest is no quorum.
+  bool is_quorum_lost = false;
   // True if damage has destroyed positions of a member.
   bool has_lost = false;
   // True if a voting member has heard of a coordinator lately, or has just started.
@@ -50,7 +56,8 @@ Groups groups_of(std::span<const SeenMember> members) {
   for (const SeenMember& member : members)
     if (member.status) answers.push_back(&*member.status);
   const Ids cut_off = cut_off_among(answers);
-  for (const auto& [id, status, is_starting, trouble] : members) {
+  for (const auto& [id, status, is_starting, trouble, is_repairing] : members) {
+    if (is_repairing) groups.repairing.push_back(id);
     if (!status) {
       const bool votes = !is_starting && is_heard_by_coordinator(id, answers);
       (votes ? groups.hidden : is_starting ? groups.starting : groups.down).push_back(id);
@@ -62,6 +69,7 @@ Groups groups_of(std::span<const SeenMember> members) {
       (std::ranges::count(cut_off, id) != 0 ? groups.cut_off : groups.voting).push_back(id);
     } else {
       (status->status == Status::kRecovering ? groups.recovering : groups.empty).push_back(id);
+      if (status->is_repairing) groups.damaged.push_back(id);
     }
     if (status->disk && status->disk->wanted_bytes) groups.low.push_back(id);
     if (status->role == MemberRole::kCoordinator) groups.coordinators.push_back(id);
@@ -71,6 +79,8 @@ Groups groups_of(std::span<const SeenMember> members) {
     groups.refuses |= status->refuses_appends;
     groups.has_lost |= status->lost > 0;
   }
+  groups.is_quorum_lost =
+      members.size() - groups.empty.size() - groups.recovering.size() <= members.size() / 2;
   return groups;
 }
 
@@ -93,8 +103,22 @@ std::string disks_are_full(const Ids& ids) {
 constexpr const char* kMakeSpace =
     "Free space there, or delete old entries for good with `holdfast truncate --to POSITION`.";
 
+std::string step_for_endless_repair(const Groups& groups) {
+  const bool lacks_disks = groups.empty.size() + groups.recovering.size() > groups.damaged.size();
+  return "The repair cannot end: damage has destroyed the votes of " + named(groups.damaged) +
+         ", and a recovery needs a majority that has its votes. The intact entries are still "
+         "there. " +
+         (lacks_disks ? "Bring back a disk that another member has lost, or rescue" : "Rescue") +
+         " the log: see docs/operate/disasters.md, A majority is lost.";
+}
+
 // Returns the advice about the members that cast no votes.  Requires: there is such a member.
 std::string step_for_absent(const Groups& groups, bool has_quorum) {
+  if (groups.is_quorum_lost && !groups.damaged.empty()) return step_for_endless_repair(groups);
+  if (!groups.repairing.empty()) {
+    return "Wait for the repair at " + named(groups.repairing) + ", and stop no other member." +
+           (groups.down.empty() ? "" : " Start " + named(groups.down) + ", or repair the network.");
+  }
   if (!groups.down.empty()) {
     const std::string start = "Start " + named(groups.down) + ", or repair the network. ";
     if (has_quorum) return start + "To replace a lost machine, see `holdfast new-member --help`.";
@@ -204,8 +228,9 @@ HealthSummary summary_without_coordinator(const Groups& groups) {
   if (groups.has_lost && !groups.is_in_touch && !is_cut) {
     return {Level::kStopped,
             "Appends do not work: damage has destroyed entries, which the running members lack.",
-            groups.down.empty() ? "No member has these entries. Rescue the log, also from "
-                                  "listeners: see docs/operate/disasters.md, Damage."
+            groups.down.empty() ? "No member has these entries. Start the listeners that are down. "
+                                  "Rescue the log if none has them: see "
+                                  "docs/operate/disasters.md, Damage."
                                 : step_for_absent(groups, false)};
   }
   if (groups.is_in_touch) {
@@ -335,7 +360,7 @@ HealthSummary health_summary_of(std::span<const SeenMember> members) {
   const auto is_ready = [](const SeenMember& member) {
     return member.status && member.status->service && member.status->service->is_ready;
   };
-  for (const auto& [id, status, is_starting, trouble] : members) {
+  for (const auto& [id, status, is_starting, trouble, is_repairing] : members) {
     if (summary.level == Level::kStopped || summary.level == Level::kRefused) break;
     if (!status || status->role != MemberRole::kCoordinator) continue;
     if (!is_of_service || (status->service && status->service->is_ready)) continue;

@@ -29,6 +29,8 @@ struct SeenMember {
   // True if the member is running but replies only that it is not ready yet.
   bool is_starting = false;
   CoordinatorTrouble trouble = CoordinatorTrouble::kNone;
+  // True if the member is starting, and repairs its directory first.
+  bool is_repairing = false;
 };
 
 struct HealthSummary {

@@ -595,8 +595,7 @@ struct MemberStatus {
   std::uint64_t lost = 0;
   // When the machine last dealt with damage of its disk, in Unix milliseconds; 0 if it never did.
   std::uint64_t damage_found_ms = 0;
-  // True from the rebuild of a damaged store until the member has nothing left to fetch or to
-  // recover.
+  // True from the start of a repair until the member has nothing left to fetch or to recover.
   bool is_repairing = false;
   // How far the timestamp of the log's last entry is ahead of the member's clock.  A lead of less
   // than 10 s is reported as 0.
@@ -608,6 +607,9 @@ struct MemberStatus {
   // What the files of the log take on the machine's disk, or 0 if that is not known.
   std::uint64_t log_disk_bytes = 0;
   std::optional<LastBackup> last_backup{};
+  // Set while the machine rewrites damaged files.  Only its own pages and metrics show this,
+  // because it refuses all requests meanwhile (ErrorCause::kRepairsDirectory).
+  std::optional<unsigned> repair_percent{};
 
   bool operator==(const MemberStatus&) const = default;
 };

@@ -244,6 +244,7 @@ void note_repairs(const Survey& found, Notices& notices) {
   for (const Survey::Row& row : found.rows) {
     if (!row.status || row.status->lost > 0 || row.status->is_repairing != kIsRepairing) continue;
     const MemberStatus& status = *row.status;
+    if (has_lost_vote(status)) continue;
     const std::uint64_t age_s =
         (status.clock_ms - std::min(status.clock_ms, status.damage_found_ms)) / 1000;
     if (!kIsRepairing && (status.damage_found_ms == 0 || age_s >= kDay)) continue;
@@ -266,13 +267,26 @@ void note_repairs(const Survey& found, Notices& notices) {
 
 void note_damage(const Survey& found, Notices& notices) {
   for (const Survey::Row& row : found.rows) {
-    if (!row.status || row.status->lost == 0) continue;
-    notices.push_back({"damage",
-                       "Damage on the disk of member " + id_of(row) + " has destroyed " +
-                           std::to_string(row.status->lost) +
-                           " positions, which it has yet to fetch.",
-                       "Start the members that are down. If this lasts although all run, no copy "
-                       "is left: see docs/operate/disasters.md, Damage."});
+    if (!row.status) continue;
+    const std::string destroyed = "Damage on the disk of member " + id_of(row) + " has destroyed ";
+    const std::string positions = std::to_string(row.status->lost) + " positions, which ";
+    if (has_lost_vote(*row.status)) {
+      notices.push_back({"damage",
+                         destroyed + "the record of its votes.",
+                         "It votes again only after a recovery, which needs a majority without "
+                         "it. Keep its directory, and check that disk."});
+    } else if (passes_over_lost(*row.status)) {
+      notices.push_back({"damage",
+                         destroyed + positions + "no running machine has supplied.",
+                         "Start the members and listeners that are down. If no copy is left, give "
+                         "the positions up with `holdfast truncate`: see "
+                         "docs/operate/disasters.md, Damage."});
+    } else if (row.status->lost > 0) {
+      notices.push_back({"damage",
+                         destroyed + positions + "it has yet to fetch.",
+                         "Start the members and listeners that are down. If this lasts although "
+                         "all run, no copy is left: see docs/operate/disasters.md, Damage."});
+    }
   }
   note_repairs<true>(found, notices);
   note_repairs<false>(found, notices);

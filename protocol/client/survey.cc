@@ -161,10 +161,12 @@ HealthSummary summarize(const Survey& found) {
   std::vector<SeenMember> seen;
   seen.reserve(found.rows.size());
   for (const Survey::Row& row : found.rows) {
-    seen.push_back({.id = row.member.id,
-                    .status = row.status ? std::optional(*row.status) : std::nullopt,
-                    .is_starting = !row.status && row.status.error().kind == ErrorKind::kNotReady,
-                    .trouble = row.trouble});
+    seen.push_back(
+        {.id = row.member.id,
+         .status = row.status ? std::optional(*row.status) : std::nullopt,
+         .is_starting = !row.status && row.status.error().kind == ErrorKind::kNotReady,
+         .trouble = row.trouble,
+         .is_repairing = !row.status && row.status.error().cause == ErrorCause::kRepairsDirectory});
   }
   return health_summary_of(seen);
 }

@@ -13,6 +13,13 @@
 #include "protocol/service/replicator.h"
 
 namespace holdfast::protocol_server {
+namespace {
+
+std::string repair_progress_text(unsigned percent) {
+  return "this machine repairs its directory, " + std::to_string(percent) + " %";
+}
+
+}  // namespace
 
 std::uint64_t log_time_ahead_of(const Node& node, std::uint64_t wall_ms) {
   constexpr std::uint64_t kAheadMinMs = 10'000;
@@ -57,7 +64,29 @@ RequestHandler::Host Dispatcher::handler_host() {
                 status.clock_ms = wall_ms();
                 status.log_time_ahead_ms = log_time_ahead_of(node_, status.clock_ms);
                 if (limits_.describe) limits_.describe(status);
+                describe_repair(status);
               }};
+}
+
+std::optional<unsigned> Dispatcher::repair_percent() const {
+  return limits_.repair_percent ? limits_.repair_percent() : std::nullopt;
+}
+
+// During a repair, and after one that could not save the vote, the node has the status EMPTY.  Its
+// own explanation would then speak of a lost directory.
+void Dispatcher::describe_repair(MemberStatus& status) const {
+  status.repair_percent = repair_percent();
+  if (status.repair_percent) {
+    status.waits_for = repair_progress_text(*status.repair_percent);
+    return;
+  }
+  if (!node_.image().metadata().is_rebuilt_empty() || node_.listener().listens()) return;
+  const RecoveryReport& recovery = node_.recovery();
+  using Wait = RecoveryReport::Wait;
+  if (recovery.wait != Wait::kVoters && recovery.wait != Wait::kInitialise) return;
+  status.waits_for = "damage has destroyed the record of its votes, and recovery needs " +
+                     std::to_string(recovery.voters_needed) + " other voting members, but finds " +
+                     std::to_string(recovery.voting) + "; it has kept its intact entries";
 }
 
 // Returns why the upgrade cannot be finished yet, such as a member that is down or runs the
@@ -93,6 +122,11 @@ std::optional<Failed> Dispatcher::staleness() const {
 // because it can be replayed from a recording of its inputs, which lacks the connections.
 std::optional<Failed> Dispatcher::refusal_of(const Request& request) const {
   if (!node_.is_ready()) {
+    if (const auto percent = repair_percent()) {
+      return Failed{.kind = ErrorKind::kNotReady,
+                    .text = repair_progress_text(*percent) + "; retry",
+                    .cause = ErrorCause::kRepairsDirectory};
+    }
     return Failed{
         .kind = ErrorKind::kNotReady,
         .text = node_.is_open() ? "this member is starting, and waits for the others; retry"

@@ -55,6 +55,8 @@ class Dispatcher {
     // These two are passed on to RequestHandler::Host (request_handler.h), which describes them.
     std::vector<ListedMember> founders = {};
     std::function<void(MemberStatus&)> describe = {};
+    // Returns how far the repair has come while the store opens, or nullopt if there is none.
+    std::function<std::optional<unsigned>()> repair_percent = {};
   };
 
   // What the dispatcher uses of the machine on which the node runs.
@@ -145,6 +147,8 @@ class Dispatcher {
   std::optional<std::uint64_t> wanted_bytes() const;
   std::string obstacle_to_finish() const;
   std::optional<Failed> staleness() const;
+  std::optional<unsigned> repair_percent() const;
+  void describe_repair(MemberStatus& status) const;
   std::optional<Failed> refusal_of(const Request& request) const;
 
   Node& node_;

@@ -284,7 +284,7 @@ int show_list(const MemberArguments& arguments) {
     text += line(names_of({member}),
                  member.address,
                  member.client_address,
-                 status ? status_name(status->status) : "no answer",
+                 status ? protocol_client::shown_status(*status) : "no answer",
                  status && status->learned ? std::to_string(status->learned->value) : "-");
   }
   if (!list->goal.empty()) {

@@ -106,7 +106,9 @@ Column numbers(Column column) {
 }
 
 std::string state_of(const Row& row) {
-  if (row.status) return std::string(status_name(row.status->status));
+  if (row.status) return std::string(protocol_client::shown_status(*row.status));
+  if (row.status.error().cause == protocol_client::ErrorCause::kRepairsDirectory)
+    return std::string(protocol_client::kRepairingName);
   return row.status.error().kind == real::ErrorKind::kNotReady ? "not ready" : "no answer";
 }
 
@@ -242,14 +244,20 @@ std::string links_of(const Survey& found) {
 
 std::string summary_of(const Survey& found, const std::string& cluster) {
   std::string text;
-  if (found.begin < found.next) {
+  // A member's `learned` stops before its first lost position, but the log goes on.
+  Position next = found.next;
+  for (const Row& row : found.rows) {
+    if (row.status && row.status->lost > 0 && row.status->end)
+      next = std::max(next, row.status->end->next());
+  }
+  if (found.begin < next) {
     text = fmt::format("{} log of {} has the positions {} to {}. ",
                        found.health_summary.level == Level::kStopped
                            ? "As far as the members that answer know, the"
                            : "The",
                        cluster,
                        found.begin.value,
-                       found.next.value - 1);
+                       next.value - 1);
   }
   for (const Interval& gap : found.gaps.list()) {
     if (gap.last < found.begin) continue;

@@ -310,8 +310,9 @@ class Daemon final : public MemberPorts {
   Server::Settings server_settings() const {
     const auto describe = [this](MemberStatus& status) {
       status.version = options_.extras.build.version;
-      status.damage_found_ms = member_.damage().found_ms;
-      status.is_repairing = member_.damage().is_repairing;
+      const Member::Damage damage = member_.damage();
+      status.damage_found_ms = damage.found_ms;
+      status.is_repairing = damage.is_repairing;
       facts_.describe(status);
       if (const auto expiry = certificates_.expiry()) status.certificate_expires = expiry->at;
     };
@@ -319,7 +320,9 @@ class Daemon final : public MemberPorts {
       const auto at = std::ranges::find(config_.members, id, &Config::Member::id);
       return at == config_.members.end() ? "" : at->client_address.text();
     };
-    return {.limits = {.founders = config_.founders(), .describe = describe},
+    return {.limits = {.founders = config_.founders(),
+                       .describe = describe,
+                       .repair_percent = [this] { return member_.damage().percent; }},
             .roles = config_.roles,
             .callers = callers_of(config_),
             .hello = client_port_options().hello,

@@ -57,6 +57,17 @@ TEST_F(HttpPagesTest, ReadyIsToVoteAndToKnowWhoCoordinates) {
   EXPECT_EQ(pages_.answer("/readyz").body, "RECOVERING: two members\n");
 }
 
+TEST_F(HttpPagesTest, ARepairDoesNotLookLikeAnEmptyDirectory) {
+  status_.status = Status::kEmpty;
+  status_.is_repairing = true;
+  status_.repair_percent = 40U;
+  status_.waits_for = "40 %";
+  EXPECT_EQ(pages_.answer("/readyz").body, "REPAIRING: 40 %\n");
+  const auto json = nlohmann::json::parse(pages_.answer("/status.json").body);
+  EXPECT_EQ(json["status"], "REPAIRING");
+  EXPECT_EQ(json["repair_percent"], 40);
+}
+
 TEST_F(HttpPagesTest, StatusIsForPrograms) {
   status_.end = Position{7};
   const HttpAnswer answer = pages_.answer("/status.json");

@@ -19,6 +19,7 @@
 #include <prometheus/text_serializer.h>
 
 #include "protocol/client/append_many.h"
+#include "protocol/client/health.h"
 #include "protocol/client/notices.h"
 #include "protocol/client/request_traits.h"
 #include "protocol/model/events.h"
@@ -156,8 +157,14 @@ void add_disk(const AddGauge& gauge, const MetricsSnapshot& now) {
         "Every stored entry has been checked or written within this time; -1: there is no scrub",
         status.scrub_age ? seconds(*status.scrub_age) : -1);
   gauge("holdfast_damage_found_seconds",
-        "When this machine last dealt with damage of its disk, in Unix time; 0: never",
+        "When this machine last found damage on its disk, in Unix time; 0: never",
         static_cast<double>(status.damage_found_ms) / 1000);
+  gauge("holdfast_repairing",
+        "1 from the start of a repair until nothing is left to fetch or to recover",
+        status.is_repairing ? 1 : 0);
+  gauge("holdfast_repair_progress_ratio",
+        "How far the rewriting of damaged files has come, from 0 to 1; 1: none is rewritten",
+        static_cast<double>(status.repair_percent.value_or(100U)) / 100);
   gauge("holdfast_log_time_ahead_seconds",
         "By how much the time of the last entry is ahead of this machine's clock; 0: less than 10 "
         "seconds",
@@ -297,14 +304,21 @@ void add_retention(prometheus::Registry& scrape,
         static_cast<double>(now.kept->oldest_ms) / 1e3);
 }
 
-void add_statuses(prometheus::Registry& scrape, const prometheus::Labels& labels, Status status) {
+void add_statuses(prometheus::Registry& scrape,
+                  const prometheus::Labels& labels,
+                  const MemberStatus& status) {
   auto& statuses = prometheus::BuildGauge()
                        .Name("holdfast_status")
                        .Help("1 for the member's current status (docs/operate/monitor.md)")
                        .Labels(labels)
                        .Register(scrape);
+  const auto add = [&](std::string_view name) {
+    const bool is_current = name == protocol_client::shown_status(status);
+    statuses.Add({{"status", std::string(name)}}).Set(is_current ? 1 : 0);
+  };
   for (const Status each : kStatuses)
-    statuses.Add({{"status", std::string(status_name(each))}}).Set(each == status ? 1 : 0);
+    add(status_name(each));
+  add(protocol_client::kRepairingName);
 }
 
 void add_process(prometheus::Registry& scrape, const prometheus::Labels& labels) {
@@ -602,7 +616,7 @@ std::string Metrics::text(const MetricsSnapshot& now) const {
     impl_->begin_series_of({.body = SubmitRequest{}});
   }
   add_retention(scrape, impl_->labels, gauge, now);
-  add_statuses(scrape, impl_->labels, status.status);
+  add_statuses(scrape, impl_->labels, status);
   add_network_counters(scrape, impl_->labels, now);
   add_links(scrape, impl_->labels, now.links);
   add_process(scrape, impl_->labels);

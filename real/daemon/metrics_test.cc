@@ -148,6 +148,19 @@ TEST(Metrics, JobsOfTheDiskAreMeasuredByLane) {
   EXPECT_THAT(text, HasSubstr("lane=\"commit\",le=\"0.005\"} 1\n"));
 }
 
+TEST(Metrics, ShowARepairAndItsProgress) {
+  const Metrics metrics("orders", NodeId{2});
+  MetricsSnapshot now = moment();
+  now.status.status = Status::kEmpty;
+  now.status.is_repairing = true;
+  now.status.repair_percent = 50U;
+  const std::string text = metrics.text(now);
+  EXPECT_THAT(text, HasSubstr("status=\"REPAIRING\"} 1\n"));
+  EXPECT_THAT(text, HasSubstr("status=\"EMPTY\"} 0\n"));
+  EXPECT_THAT(text, HasSubstr("holdfast_repairing{cluster=\"orders\",member=\"2\"} 1\n"));
+  EXPECT_THAT(text, HasSubstr("repair_progress_ratio{cluster=\"orders\",member=\"2\"} 0.5\n"));
+}
+
 TEST(Metrics, ElectionsAreMeasuredFromTheirFirstBallot) {
   Metrics metrics("orders", NodeId{2});
   const auto event = [&](EventKind kind, std::int64_t ms) {

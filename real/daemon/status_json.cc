@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "protocol/client/health.h"
 #include "protocol/client/notices.h"
 
 namespace holdfast::real {
@@ -46,7 +47,7 @@ ordered_json links_json(const std::vector<LinkStatus>& links) {
 
 ordered_json status_json(const MemberStatus& status) {
   ordered_json out{
-      {"status", status_name(status.status)},
+      {"status", protocol_client::shown_status(status)},
       {"role", role_name(status.role)},
       {"begin", status.begin.value},
       {"end", number_or_null(status.end)},
@@ -66,6 +67,7 @@ ordered_json status_json(const MemberStatus& status) {
       {"damage_found_ms",
        status.damage_found_ms != 0 ? ordered_json(status.damage_found_ms) : nullptr},
       {"repairing", status.is_repairing},
+      {"repair_percent", status.repair_percent ? ordered_json(*status.repair_percent) : nullptr},
       {"log_time_ahead_ms", status.log_time_ahead_ms},
       {"disk", disk_json(status.disk)},
       {"log_disk_bytes", bytes_or_null(status.log_disk_bytes)},
@@ -100,6 +102,8 @@ ordered_json row_json(const Survey& found, const Survey::Row& row) {
   if (!row.status) {
     out["error"] = {{"kind", error_name(row.status.error().kind)},
                     {"text", row.status.error().text}};
+    if (row.status.error().cause == protocol_client::ErrorCause::kRepairsDirectory)
+      out["repairing"] = true;
     return out;
   }
   out.update(status_json(*row.status));

@@ -284,6 +284,8 @@ void Member::on_event(const TracedEvent& event) {
 tl::expected<void, ExitCode> Member::boot(Callbacks callbacks) {
   log_stack_overflows(config_.logging);
   callbacks_ = std::move(callbacks);
+  if (config_.repairs_damage || config_.repairs_at_start)
+    repair_log_->on_opening(damage_noted_in(directory_.path()));
   Process& process = recording_ == nullptr ? node_ : recording_->wrap(node_);
   if (const auto booted = machine_.boot(process); !booted) {
     journal_.say(Level::kError, "cannot_listen", {{"why", booted.error()}});
@@ -349,8 +351,10 @@ void Member::close_store() {
 }
 
 Member::Damage Member::damage() const {
-  if (!has_opened_) return {};
-  return {repair_log_->found_ms(), log_store_of(*store_).is_repairing()};
+  const std::optional<unsigned> percent = repair_log_->percent();
+  return {.found_ms = repair_log_->found_ms(),
+          .is_repairing = percent.has_value() || log_store_of(*store_).is_repairing(),
+          .percent = percent};
 }
 
 ExitCode Member::outcome() const {

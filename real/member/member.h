@@ -136,6 +136,8 @@ class Member {
     // When damage was last found, in Unix milliseconds, or 0 if it never was.
     std::uint64_t found_ms = 0;
     bool is_repairing = false;
+    // Set while the store opens and repairs itself.
+    std::optional<unsigned> percent{};
   };
 
   Damage damage() const;

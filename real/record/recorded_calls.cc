@@ -189,6 +189,10 @@ std::uint64_t digest_of_answer(const Response& response) {
     of_node.links.clear();
     of_node.log_disk_bytes = 0;
     of_node.last_backup.reset();
+    of_node.damage_found_ms = 0;
+    of_node.is_repairing = false;
+    // The dispatcher rewrites this text after a repair, and a replay has no dispatcher.
+    if (of_node.status == Status::kEmpty) of_node.waits_for.clear();
     return hash_bytes(encode(Response{response.id, of_node}));
   }
   return hash_bytes(encode(response));

@@ -114,6 +114,41 @@ TEST(HealthSummary, SaysWhetherAppendsWorkAndWhatToDo) {
   }
 }
 
+TEST(HealthSummary, ARepairIsNoReasonForARescue) {
+  std::vector<SeenMember> members = cluster("?V-");
+  members[0].is_repairing = true;
+  EXPECT_EQ(health_summary_of(members).next_step,
+            "Wait for the repair at member 1, and stop no other member. Start member 3, or repair "
+            "the network.");
+}
+
+TEST(HealthSummary, SaysWhenARepairCannotEnd) {
+  const auto step_for = [](std::string_view letters) {
+    std::vector<SeenMember> members = cluster(letters);
+    for (SeenMember& member : members)
+      if (member.status) member.status->is_repairing = member.status->status == Status::kEmpty;
+    return health_summary_of(members).next_step;
+  };
+  for (const char* const letters : {"EEV", "EE-", "EEE"}) {
+    EXPECT_THAT(step_for(letters), HasSubstr("The repair cannot end")) << letters;
+    EXPECT_THAT(step_for(letters), HasSubstr("Rescue the log")) << letters;
+  }
+  EXPECT_THAT(step_for("ERV"), HasSubstr("Bring back a disk that another member has lost"));
+  EXPECT_THAT(step_for("EV-"), HasSubstr("Start member 3"));
+  EXPECT_THAT(step_for("ECV"), HasSubstr("Wait for member 1 to recover"));
+}
+
+TEST(HealthSummary, PositionsThatNobodyHasAreNotSaidToBeFetched) {
+  Survey found = survey_of_programs("CVV", "ppp");
+  MemberStatus& status = *found.rows[0].status;
+  status.lost = 4;
+  EXPECT_THAT(notices_of(found).at(0).text, HasSubstr("has yet to fetch"));
+  status.waits_for = "5 to 8 are gone";
+  EXPECT_THAT(notices_of(found).at(0).text, HasSubstr("no running machine has supplied"));
+  EXPECT_THAT(notices_of(found).at(0).next_step, HasSubstr("holdfast truncate"));
+  EXPECT_EQ(why_unready(status, Branch{}), "damage has destroyed 4 positions; 5 to 8 are gone");
+}
+
 TEST(HealthSummary, NamesLostPositionsAlsoIfAllMembersRun) {
   std::vector<SeenMember> members = cluster("VVV");
   for (SeenMember& member : members) {

@@ -73,6 +73,8 @@ void examine_member(const Survey::Row& row, std::size_t answering, Findings& fin
   };
   if (!row.status && row.trouble != real::CoordinatorTrouble::kNone)
     return add(kProblem, row.status.error().text, "It runs and coordinates; see `appends`.");
+  if (!row.status && row.status.error().cause == protocol_client::ErrorCause::kRepairsDirectory)
+    return add(kWarning, row.status.error().text, "Wait for the repair, and check its disk.");
   if (!row.status && row.status.error().kind == real::ErrorKind::kNotReady)
     return add(kWarning, row.status.error().text, "Check again in a minute.");
   if (!row.status && real::is_other_cluster(row.status.error()))
@@ -81,7 +83,13 @@ void examine_member(const Survey::Row& row, std::size_t answering, Findings& fin
     return add(kProblem, row.status.error().text, "Read the log of the machine at that address.");
   if (!row.status) return add(kProblem, row.status.error().text, "Read its log, and start it.");
   const real::MemberStatus& status = *row.status;
-  if (!status.waits_for.empty()) add(kWarning, status.waits_for, "Check again in a minute.");
+  if (protocol_client::passes_over_lost(status)) {
+    add(kProblem, status.waits_for, "See `damage`.");
+  } else if (protocol_client::has_lost_vote(status)) {
+    add(kWarning, status.waits_for, "See `appends`.");
+  } else if (!status.waits_for.empty()) {
+    add(kWarning, status.waits_for, "Check again in a minute.");
+  }
   if (const std::string trouble = status.disk ? real::trouble_of(*status.disk) : "";
       !trouble.empty())
     add(kProblem, trouble, "Run `holdfast doctor` on that machine.");

@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "protocol/client/health.h"
 #include "protocol/text/terminal_text.h"
 
 namespace holdfast::real::grpc_api {
@@ -112,7 +113,7 @@ void fill(v1::Page& out, const Entries& page) {
 
 void fill(v1::StatusResponse& out, const MemberStatus& status, const Config& config) {
   out.set_member(status.member.value);
-  out.set_status(std::string(status_name(status.status)));
+  out.set_status(std::string(protocol_client::shown_status(status)));
   out.set_coordinates(status.role == MemberRole::kCoordinator);
   out.set_begin(status.begin.value);
   if (status.end) out.set_end(status.end->value);

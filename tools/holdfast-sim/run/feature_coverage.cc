@@ -464,8 +464,10 @@ std::string FeatureCoverage::missed_refusals() const {
   std::string text;
   for (int number = 1; number <= static_cast<int>(protocol_client::kLastSentCause); ++number) {
     const auto cause = static_cast<protocol_client::ErrorCause>(number);
-    // The first of these is sent only over gRPC, and the second is rare.
+    // The first of these is sent only over gRPC, and the second only by real members.  The third is
+    // rare.
     if (cause == protocol_client::ErrorCause::kStoppedDuringCall ||
+        cause == protocol_client::ErrorCause::kRepairsDirectory ||
         cause == protocol_client::ErrorCause::kChangeBeginning)
       continue;
     const std::string name = refusal_name(cause);
