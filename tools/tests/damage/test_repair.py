@@ -21,6 +21,7 @@ from warden_testing import MEMBERS, Wardens
 pytestmark = pytest.mark.real
 
 ENTRY_BYTES = 1000
+LISTENER = 4
 MB = 1_000_000
 RULES = pathlib.Path(__file__).resolve().parents[3] / "docs/monitoring/alerts.yml"
 
@@ -32,6 +33,12 @@ class Members(Wardens):
         super().__init__(programs, folder)
         self.program = programs / "holdfastd"
         self.edit("[member]", '[tunables]\nscrub_interval = "1s"\nscrub_bytes = "256MiB"\n[member]')
+
+    def config(self, member):
+        if member != LISTENER:
+            return super().config(member)
+        (file,) = (self.folder / "w/listener1").glob("*.toml")
+        return file
 
     def edit(self, old, new, members=MEMBERS):
         for member in members:
@@ -69,6 +76,10 @@ class Members(Wardens):
                     file.write(b"d")
                 return
         raise AssertionError(f"member {member} has entry {number} in no table")
+
+    def spoil_current(self, member):
+        """Makes damage that only a copy of the whole log repairs."""
+        (self.data(member) / "log/CURRENT").write_text("?")
 
     def metric(self, member, name):
         return float(re.search(rf"^holdfast_{name}{{\S* (\S+)", self.page(member, "/metrics"),
@@ -178,6 +189,99 @@ def test_a_flipped_bit_at_each_member_heals_under_load(members, megabytes):
           f" lost positions {lost}; fetched bytes {fetched}")
 
 
+def test_a_repair_in_place_fails_no_append_while_another_member_is_down(members):
+    members.edit('scrub_interval = "1s"', 'scrub_interval = "1d"')
+    members.found().fill(6000)
+    members.stop(3)
+    load = Load(members)
+    members.flip(1, 2000)
+    line = members.line("read", "--config", "w/client", *members.at(1))
+    seen = set()
+
+    def has_repaired():
+        seen.add(members.status(1).get("status"))
+        return "event=repaired " in members.log(1)
+
+    with subprocess.Popen(line, cwd=members.folder, stdout=subprocess.DEVNULL):
+        members.wait(has_repaired, "member 1 has repaired its table")
+    members.await_ready(1, 2)
+    count = len(load.acknowledged)
+    members.wait(lambda: len(load.acknowledged) > count, "appends go on")
+    load.end()
+
+    assert seen <= {None, "VOTING", "REPAIRING"}
+    assert re.search(r"tables=\S*\d+\.ldb ", members.event(1, "rebuilt"))
+    assert members.status(1)["incarnation"] == 0 and members.metric(1, "repairing") == 0
+    assert members.read(1) == (digest_of(6000), load.acknowledged)
+
+
+def test_a_crash_of_all_and_a_flipped_bit_at_two_members_heal(members):
+    members.found().fill(3000)
+    members.kill(*MEMBERS)
+    members.flip(1, 1000)
+    members.flip(2, 2000)
+    for member in MEMBERS:
+        members.launch(member)
+    members.run("append", "after")
+    for member in (1, 2):
+        members.event(member, "repaired")
+        assert members.read(member) == (digest_of(3000), [b"after"])
+        assert members.status(member)["incarnation"] == 0
+
+
+def test_status_says_that_the_repair_cannot_end_if_a_majority_has_lost_its_votes(members):
+    members.found().fill(100)
+    members.kill(*MEMBERS)
+    members.spoil_current(1)
+    members.spoil_current(2)
+    for member in MEMBERS:
+        members.launch(member)
+    members.await_status("The repair cannot end")
+    for command in ("status", "doctor"):
+        said = members.await_output("it has kept its intact entries", command, code=None)
+        assert "The repair cannot end" in said and "Rescue the log" in said
+        for misleading in ("EMPTY", "never initialised", "original disk", "repairing it"):
+            assert misleading not in said
+
+
+def test_members_fetch_from_a_listener_what_both_have_lost(members):
+    members.found().fill(1000)
+    members.offline("new-listener", "w", "127.0.0.1")
+    members.launch(LISTENER)
+    members.await_output("entry 999 ", "read", "--from", 999, *members.at(LISTENER))
+    members.stop(3)
+    load = Load(members)
+    for member in (1, 2):
+        members.flip(member, 300)
+    for member in (1, 2):
+        members.event(member, "repaired")
+    members.await_ready(1, 2)
+    load.end()
+    for member in (1, 2):
+        assert members.read(member) == (digest_of(1000), load.acknowledged)
+
+
+def test_an_old_entry_without_a_copy_stops_only_its_readers_until_a_truncation(members):
+    members.found().fill(1000)
+    members.stop(3)
+    for member in (1, 2):
+        members.flip(member, 300)
+    for member in (1, 2):
+        members.wait(lambda: "holdfast truncate" in members.status(member).get("waits_for", ""),
+                     f"member {member} passes over its lost positions")
+    position = int(members.run("append", "after"))
+    assert members.run("read", "--from", position).endswith("after")
+    said = members.await_output("no running machine has supplied", "status", code=None)
+    assert "Appends work" in said and "has yet to fetch" not in said
+    failed = members.call("read", "--config", "w/client")
+    assert failed.returncode != DONE and "holdfast truncate" in failed.stderr, failed.stderr
+
+    members.run("truncate", "--to", position)
+    for member in (1, 2):
+        members.event(member, "repaired")
+        assert members.read(member) == (digest_of(0), [b"after"])
+
+
 def test_lost_positions_wait_for_the_member_with_the_last_copy(members):
     members.found().fill(1000)
     members.stop(3)
@@ -185,7 +289,7 @@ def test_lost_positions_wait_for_the_member_with_the_last_copy(members):
         members.flip(member, 500)
     for member in (1, 2):
         members.event(member, "rebuilt")
-    members.await_status("has yet to fetch")
+    members.await_status("positions, which")
     members.wait(lambda: members.status(1).get("lost"), "member 1 has lost positions")
     assert members.metric(1, "lost_positions") > 0 and not members.page(1, "/readyz")
     members.kill(1)
@@ -212,7 +316,7 @@ def test_the_setting_stop_keeps_exit_code_3_until_a_start_with_repair(members):
 def test_a_repair_that_cannot_rename_the_log_names_the_cause(members, programs, monkeypatch):
     members.found().fill(1000)
     members.stop(2)
-    members.flip(2, 500)
+    members.spoil_current(2)
     (members.folder / "overlay").touch()
     with monkeypatch.context() as patch:
         patch.setenv("LD_PRELOAD", str(programs.parent / "test/libchaos_preload.so"))
@@ -227,10 +331,10 @@ def test_a_repair_that_cannot_rename_the_log_names_the_cause(members, programs, 
     assert members.read(2)[0] == digest_of(1000)
 
 
-def test_a_member_that_finds_damage_after_a_crash_recovers(members):
+def test_a_member_whose_list_of_tables_is_damaged_after_a_crash_recovers(members):
     members.found().fill(1000)
     members.kill(2)
-    members.flip(2, 500)
+    members.spoil_current(2)
     (members.data(2) / "log/state").mkdir()
     (members.data(2) / "log/state/own").write_text("saved")
     members.launch(2)
@@ -242,7 +346,7 @@ def test_a_member_that_finds_damage_after_a_crash_recovers(members):
     assert (members.data(2) / "log/state/own").read_text() == "saved"
 
 
-def test_the_third_finding_of_a_day_stops_the_member(members):
+def test_the_third_finding_of_a_day_is_repaired_only_in_place(members):
     members.found().fill(1000)
     for findings, (file, text) in enumerate((("identity", "member 9"), ("log/CURRENT", "?")), 1):
         sound = (members.data(2) / file).read_text()
@@ -250,12 +354,15 @@ def test_the_third_finding_of_a_day_stops_the_member(members):
         members.wait(lambda: members.log(2).count("event=repaired") == findings, f"{file} heals")
         members.await_ready(2)
         assert file != "identity" or (members.data(2) / file).read_text() == sound
-    members.roll()
-    members.flip(2, 500)
+    members.spoil_current(2)
     assert members.exit_code(2) == DAMAGED
     assert "finding 3 within a day" in members.event(2, "storage_failed")
     members.launch(2, "--repair")
     members.event(2, "repaired")
+    members.roll()
+    members.flip(2, 500)
+    assert ".ldb" in members.event(2, "rebuilt")
+    assert members.read(2)[0] == digest_of(1000)
 
 
 def test_a_service_goes_on_after_the_repair(members):
@@ -269,8 +376,8 @@ def test_a_service_goes_on_after_the_repair(members):
     assert members.query_at(2, "k", "--stale").startswith("entry_1_")
 
 
-def rescue(members, member, directory=None):
-    return members.offline("rescue", "read", directory or members.data(member), "--damaged",
+def rescue(members, member):
+    return members.offline("rescue", "read", members.data(member), "--damaged",
                            "--output", f"{member}.rescued")
 
 
@@ -309,7 +416,7 @@ def test_a_rescue_says_that_an_entry_without_any_copy_is_missing(members):
     members.stop(*MEMBERS)
     for member in (1, 2):
         members.offline("rescue", "read", members.data(member), "--output", f"{member}.rescued")
-    rescue(members, 3, members.data(3) / "log.damaged")
+    rescue(members, 3)
     said = members.offline("rescue", "merge", *(f"{m}.rescued" for m in MEMBERS), "--output", "all")
     assert "nothing is left" in said and "damage has destroyed the chosen entry" in said, said
 
