@@ -3,18 +3,19 @@ holdfast_layer(storage
   HEADERS damage_note.h database.h durable_store.h file_scrub.h file_watch.h inspect.h key_format.h learned_mark.h
     leveldb_store.h memory_store.h
     learned_state.h note_keeper.h old_records.h record_check.h record_cursor.h run_packer.h start_scan.h rescue.h restorer.h survivor.h
+    checkpoint.h repair/crashed_state.h repair/held_database.h repair/table_repair.h
     known_state.h repair/damaged_survivor.h repair/findings.h repair/rebuild.h repair/repairing_store.h
     repair/replacement.h repair/salvage.h repair/sequence_spans.h repair/version_merge.h
   SOURCES
     # The stores.
     damage_note.cc database.cc durable_store.cc file_scrub.cc file_watch.cc key_format.cc learned_mark.cc leveldb_store.cc
-    memory_store.cc known_state.cc learned_state.cc
+    memory_store.cc checkpoint.cc known_state.cc learned_state.cc
     note_keeper.cc record_check.cc record_cursor.cc run_packer.cc start_scan.cc
     # Work on the directory of a stopped member.
     NEXT_UNIT inspect.cc inspect_report.cc rescue.cc restorer.cc survivor.cc
     # Work on a damaged directory.
     NEXT_UNIT repair/damaged_survivor.cc repair/findings.cc repair/rebuild.cc repair/repairing_store.cc
-    repair/replacement.cc repair/salvage.cc repair/version_merge.cc
+    repair/crashed_state.cc repair/table_repair.cc repair/replacement.cc repair/salvage.cc repair/version_merge.cc
   DEPS protocol codec storage_files
   LIBS leveldb::leveldb fmt::fmt nlohmann_json::nlohmann_json)
 

@@ -1,7 +1,11 @@
 #include "storage/damage_note.h"
 
 #include <algorithm>
+#include <iterator>
+#include <sstream>
 #include <utility>
+
+#include "protocol/env/check.h"
 
 #include "storage/files/file_checks.h"
 
@@ -12,9 +16,23 @@ constexpr std::size_t kFindingBytesMax = 16 << 10;
 
 }  // namespace
 
-bool note_damage(leveldb::Env& env, const std::string& directory, std::string_view finding) {
+// The first line of the file has the finding, and each further line the name of a table.
+bool note_damage(leveldb::Env& env,
+                 const std::string& directory,
+                 std::string_view finding,
+                 const std::vector<std::string>& suspects) {
   if (!noted_damage(env, directory).value_or("").empty()) return true;
-  return write_whole(env, directory + "/" + kDamageName, std::string(finding) + "\n").ok();
+  std::string text = printable_finding(std::string(finding.substr(0, kFindingBytesMax / 2))) + "\n";
+  for (const std::string& table : suspects)
+    text += table + "\n";
+  return write_whole(env, directory + "/" + kDamageName, text).ok();
+}
+
+std::vector<std::string> noted_suspects(leveldb::Env& env, const std::string& directory) {
+  std::string text;
+  maybe(read_start(env, directory + "/" + kDamageName, kFindingBytesMax, text).ok());
+  std::istringstream lines(text.substr(text.find('\n') + 1));
+  return {std::istream_iterator<std::string>(lines), {}};
 }
 
 std::optional<std::string> noted_damage(leveldb::Env& env, const std::string& directory) {
@@ -22,7 +40,8 @@ std::optional<std::string> noted_damage(leveldb::Env& env, const std::string& di
   if (!env.FileExists(name)) return std::nullopt;
   std::string text;
   if (!read_start(env, name, kFindingBytesMax, text).ok()) return "";
-  text.erase(text.find_last_not_of(std::string_view("\n\0", 2)) + 1);
+  text.resize(std::min(text.size(), text.find('\n')));
+  text.erase(text.find_last_not_of('\0') + 1);
   return printable_finding(std::move(text));
 }
 

@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <leveldb/env.h>
 
@@ -15,8 +16,14 @@ namespace holdfast::storage {
 inline constexpr const char* kDamageName = "damage";
 
 // Writes and syncs the file, unless it has an earlier finding.  Returns false if the disk refuses.
-// `env` must make the file's name durable.
-bool note_damage(leveldb::Env& env, const std::string& directory, std::string_view finding);
+// `env` must make the file's name durable.  `suspects` names the tables that were read last.
+bool note_damage(leveldb::Env& env,
+                 const std::string& directory,
+                 std::string_view finding,
+                 const std::vector<std::string>& suspects = {});
+
+// Returns the `suspects` of the file.  Damage may have changed the names.
+std::vector<std::string> noted_suspects(leveldb::Env& env, const std::string& directory);
 
 // Returns the finding as printable text, or nullopt if there is no file.  The text is empty if the
 // file cannot be read.

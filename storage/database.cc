@@ -6,6 +6,7 @@
 #include <system_error>
 #include <utility>
 
+#include "storage/checkpoint.h"
 #include "storage/damage_note.h"
 #include "storage/files/file_checks.h"
 #include "storage/files/log_file.h"
@@ -191,7 +192,7 @@ StoreResult<void> Database::recognise(leveldb::Env& env) {
                     " is there: the log was damaged (" +
                     std::string(advice(StoreError::Kind::kCorrupt)) + ")");
   };
-  for (const char* const name : {kDamageName, kStateName})
+  for (const char* const name : {kDamageName, kStateName, kCheckpointName})
     if (env.FileExists(path_ + "/" + name)) return damaged(name);
   if (read_synced(env, path_).logs.front().number != 0) return damaged(kSyncedName);
   for (const std::string& name : names) {

@@ -11,6 +11,7 @@
 
 #include "storage/database.h"
 #include "storage/files/file_checks.h"
+#include "storage/files/synced_lengths_env.h"
 
 namespace holdfast::storage {
 namespace {
@@ -37,7 +38,7 @@ leveldb::Status find_newest_log(leveldb::Env& env,
 }
 
 std::string encode_file(const StateFile& file, std::uint64_t newest_log) {
-  std::string out(kStateMagic);
+  std::string out;
   put_varint(newest_log, out);
   put_string(file.files.as_edit(), out);
   put_varint(file.log_bytes.size(), out);
@@ -45,44 +46,11 @@ std::string encode_file(const StateFile& file, std::uint64_t newest_log) {
     put_varint(number, out);
     put_varint(bytes, out);
   }
-  Codec codec;
-  std::string record;
-  Codec::encode_record(StoreSummary{.begin = file.state.begin, .learned = file.state.learned},
-                       record);
-  put_string(record, out);
-  codec.encode_record(file.state.metadata, record);
-  put_string(record, out);
-  for (const Action& action : file.state.unlearned) {
-    codec.encode_record(action, record);
-    put_string(record, out);
-  }
-  put_little_endian(hash_bytes(out), out);
+  encode_state(file.state, out);
   return out;
 }
 
-std::optional<KnownState> decode_state(std::string_view bytes) {
-  Codec codec;
-  auto summary = Codec::decode_summary(take_string(bytes).value_or(""));
-  auto metadata = codec.decode_record(take_string(bytes).value_or(""));
-  if (!summary || !metadata || !std::holds_alternative<Metadata>(*metadata)) return std::nullopt;
-  KnownState state{
-      std::get<Metadata>(std::move(*metadata)), summary->begin, std::move(summary->learned), {}};
-  for (Position from = state.begin.position; !bytes.empty();) {
-    auto record = codec.decode_record(take_string(bytes).value_or(""));
-    Action* const action = record ? std::get_if<Action>(&*record) : nullptr;
-    if (action == nullptr || action->learned || action->position < from) return std::nullopt;
-    from = action->position.next();
-    state.unlearned.push_back(std::move(*action));
-  }
-  return state;
-}
-
 std::optional<StateFile> decode_file(std::string_view bytes, std::uint64_t newest_log) {
-  if (bytes.size() < kStateMagic.size() + kStateChecksumBytes) return std::nullopt;
-  const std::uint64_t checksum = little_endian(bytes.substr(bytes.size() - kStateChecksumBytes));
-  bytes.remove_suffix(kStateChecksumBytes);
-  if (!bytes.starts_with(kStateMagic) || hash_bytes(bytes) != checksum) return std::nullopt;
-  bytes.remove_prefix(kStateMagic.size());
   if (take_varint(bytes) != newest_log) return std::nullopt;
   StateFile file;
   file.files.apply(take_string(bytes).value_or(""));
@@ -97,6 +65,78 @@ std::optional<StateFile> decode_file(std::string_view bytes, std::uint64_t newes
 }
 
 }  // namespace
+
+void encode_state(const KnownState& state, std::string& out) {
+  Codec codec;
+  std::string record;
+  Codec::encode_record(
+      StoreSummary{
+          .learned_below = state.learned_below, .begin = state.begin, .learned = state.learned},
+      record);
+  put_string(record, out);
+  codec.encode_record(state.metadata, record);
+  put_string(record, out);
+  for (const Action& action : state.unlearned) {
+    codec.encode_record(action, record);
+    put_string(record, out);
+  }
+}
+
+std::optional<KnownState> decode_state(std::string_view bytes) {
+  Codec codec;
+  auto summary = Codec::decode_summary(take_string(bytes).value_or(""));
+  auto metadata = codec.decode_record(take_string(bytes).value_or(""));
+  if (!summary || !metadata || !std::holds_alternative<Metadata>(*metadata)) return std::nullopt;
+  KnownState state{std::get<Metadata>(std::move(*metadata)),
+                   summary->begin,
+                   std::move(summary->learned),
+                   {},
+                   summary->learned_below};
+  for (Position from = state.begin.position; !bytes.empty();) {
+    auto record = codec.decode_record(take_string(bytes).value_or(""));
+    Action* const action = record ? std::get_if<Action>(&*record) : nullptr;
+    if (action == nullptr || action->learned || action->position < from) return std::nullopt;
+    from = action->position.next();
+    state.unlearned.push_back(std::move(*action));
+  }
+  return state;
+}
+
+leveldb::Status write_sealed(leveldb::Env& env,
+                             const std::string& path,
+                             std::string_view first_line,
+                             std::string_view contents) {
+  std::string bytes(first_line);
+  bytes += contents;
+  put_little_endian(hash_bytes(bytes), bytes);
+  return write_whole(env, path, bytes);
+}
+
+StoreResult<std::string> read_sealed(leveldb::Env& env,
+                                     const std::string& directory,
+                                     std::string_view name,
+                                     std::string_view first_line) {
+  const std::string path = directory + "/" + std::string(name);
+  if (!env.FileExists(path)) return "";
+  std::string bytes;
+  const leveldb::Status read = twice([&] {
+    std::uint64_t size = 0;
+    const leveldb::Status status = env.GetFileSize(path, &size);
+    return status.ok() ? read_start(env, path, size > kStateBytesMax ? 0 : size, bytes) : status;
+  });
+  if (!read.ok()) return tl::unexpected(store_error(read, directory, "reading " + path));
+  if (bytes.size() < first_line.size() + kStateChecksumBytes) return "";
+  const std::string_view sealed(bytes.data(), bytes.size() - kStateChecksumBytes);
+  const std::uint64_t checksum = little_endian(std::string_view(bytes).substr(sealed.size()));
+  if (!sealed.starts_with(first_line) || hash_bytes(sealed) != checksum) return "";
+  return std::string(sealed.substr(first_line.size()));
+}
+
+void StateOutline::add_open(const Action& record) {
+  open.add(record.position);
+  if (record.value && (record.value->type == ValueType::kTruncate || record.value->tombstone))
+    state.unlearned.push_back(record);
+}
 
 IntervalSet KnownState::chosen() const {
   IntervalSet all = learned;
@@ -117,7 +157,8 @@ StateTracker::StateTracker(KnownState state) : state_(std::move(state)) {
     unlearned_.set(action.position, action);
 }
 
-void StateTracker::apply(const WriteBatch& batch) {
+void StateTracker::apply(const WriteBatch& batch, Position learned_below) {
+  state_.learned_below = learned_below;
   if (batch.metadata) state_.metadata = *batch.metadata;
   state_.metadata.count = std::max(state_.metadata.count, batch.count);
   for (const Action& action : batch.actions) {
@@ -142,28 +183,42 @@ KnownState StateTracker::state() const {
   return state;
 }
 
+StateOutline StateTracker::outline() const {
+  StateOutline outline{.state = state_};
+  unlearned_.for_each({}, Position::max(), [&](const Action& action) { outline.add_open(action); });
+  return outline;
+}
+
 leveldb::Status write_state(leveldb::Env& env,
                             const std::string& directory,
                             const StateFile& file) {
   std::uint64_t newest_log = 0;
   const leveldb::Status listed = find_newest_log(env, directory, newest_log);
   if (!listed.ok()) return listed;
-  return write_whole(env, directory + "/" + kStateName, encode_file(file, newest_log));
+  return write_sealed(
+      env, directory + "/" + kStateName, kStateMagic, encode_file(file, newest_log));
+}
+
+leveldb::Status save_state(SyncedLengthsEnv& device,
+                           const std::string& directory,
+                           KnownState state) {
+  if (device.files().oldest_log == 0) return {};
+  StateFile file{std::move(state), device.files(), {}};
+  for (const auto& [name, bytes] : device.lengths().logs) {
+    const std::uint64_t number = parse_file_name(name.substr(name.rfind('/') + 1))->number;
+    if (number >= file.files.oldest_log) file.log_bytes[number] = bytes;
+  }
+  return write_state(device, directory, file);
 }
 
 StoreResult<std::optional<StateFile>> read_state(leveldb::Env& env, const std::string& directory) {
-  const std::string name = directory + "/" + kStateName;
-  if (!env.FileExists(name)) return std::nullopt;
-  std::uint64_t size = 0;
+  const auto bytes = read_sealed(env, directory, kStateName, kStateMagic);
+  if (!bytes) return tl::unexpected(bytes.error());
+  if (bytes->empty()) return std::nullopt;
   std::uint64_t newest_log = 0;
-  std::string bytes;
-  const leveldb::Status read = twice([&] {
-    leveldb::Status status = find_newest_log(env, directory, newest_log);
-    if (status.ok()) status = env.GetFileSize(name, &size);
-    return status.ok() ? read_start(env, name, size > kStateBytesMax ? 0 : size, bytes) : status;
-  });
-  if (!read.ok()) return tl::unexpected(store_error(read, directory, "reading " + name));
-  return decode_file(bytes, newest_log);
+  const leveldb::Status listed = twice([&] { return find_newest_log(env, directory, newest_log); });
+  if (!listed.ok()) return tl::unexpected(store_error(listed, directory, "listing its logs"));
+  return decode_file(*bytes, newest_log);
 }
 
 StoreResult<void> check_logs(leveldb::Env& env,

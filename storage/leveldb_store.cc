@@ -36,6 +36,12 @@ Slice slice(std::string_view text) {
   return {text.data(), text.size()};
 }
 
+// The marks may differ, because a store writes its mark only when that covers another vote.
+bool agree(const StateOutline& a, const StateOutline& b) {
+  return a.state.metadata == b.state.metadata && a.state.learned == b.state.learned &&
+         a.state.begin.position == b.state.begin.position && a.open == b.open;
+}
+
 bool is_failed_read(const StoreResult<void>& result) {
   return !result && is_device_error(result.error());
 }
@@ -55,7 +61,8 @@ struct LevelDbStore::Erasing {
 };
 
 LevelDbStore::LevelDbStore(leveldb::Env& env, std::string path, LevelDbOptions options)
-    : device_(env),
+    : reads_(env, options.on_read),
+      device_(reads_),
       env_(device_),
       path_(std::move(path)),
       options_(options) {}
@@ -84,7 +91,7 @@ tl::unexpected<StoreError> LevelDbStore::die(StoreError error) {
   // Damage is recorded in a file for the next start.  That is not needed if it keeps the database
   // from opening, because the next start then finds it again.
   if (error.kind == StoreError::Kind::kCorrupt && database_ != nullptr)
-    maybe(note_damage(device_, path_, error.text));
+    maybe(note_damage(device_, path_, error.text, recent_tables()));
   return tl::unexpected(std::move(error));
 }
 
@@ -128,22 +135,39 @@ StoreResult<void> LevelDbStore::check_noted_damage() {
   return {};
 }
 
+// Returns what the last process knew of the store, from the file STATE or else from its checkpoint.
+StoreResult<std::optional<StateOutline>> LevelDbStore::recall_state() {
+  if (auto file = read_state(device_, path_).value_or(std::nullopt)) {
+    if (auto whole = check_logs(device_, path_, *file); !whole)
+      return tl::unexpected(whole.error());
+    return known_.emplace(device_, path_, std::move(file->state)).tracker().outline();
+  }
+  auto replayed = replay_checkpoint(device_, path_, {.has_payloads = false}).value_or(std::nullopt);
+  return replayed ? std::optional(std::move(replayed->outline)) : std::nullopt;
+}
+
 StoreResult<Restored> LevelDbStore::open() {
   HOLDFAST_REQUIRE(database_ == nullptr);
   if (auto sound = check_noted_damage(); !sound) return die(std::move(sound.error()));
-  if (auto file = read_state(device_, path_).value_or(std::nullopt)) {
-    if (auto whole = check_logs(device_, path_, *file); !whole) return die(whole.error());
-    known_.emplace(std::move(file->state));
-  }
+  const auto recalled = recall_state();
+  if (!recalled) return die(recalled.error());
   auto database = Database::open(env_, path_, options_.database);
   if (!database) return die(std::move(database.error()));
   database_ = std::move(*database);
   notes_ = database_->notes();
   if (!notes_.empty()) options_.reach(Point::kUnfinishedWrite);
+  // The opening has retired the logs of the last checkpoint, and the scan may meet damage.
+  if (*recalled && env_.failure().ok())
+    maybe(write_checkpoint(device_, path_, **recalled, device_.newest_log()).ok());
   auto restored = scan();
   if (!restored) return die(std::move(restored.error()));
   if (const leveldb::Status opened = outcome({}); !opened.ok()) return die(opened, "opening it");
-  known_.emplace(KnownState::of(*restored));
+  const bool is_replayed = *recalled && !known_;
+  known_.emplace(device_, path_, KnownState::of(*restored, learned_.below()));
+  has_wrong_checkpoint_ = is_replayed && !agree(**recalled, known_->tracker().outline());
+  // The checkpoint above must not stay, because it may lack a write that had failed.
+  if (const leveldb::Status saved = known_->save_if_due(); !saved.ok())
+    return die(saved, "writing its checkpoint");
   // Opening the database has made the file STATE invalid, so a failure to remove it does no harm.
   if (const std::string state = path_ + "/" + kStateName; device_.FileExists(state))
     maybe(device_.RemoveFile(state).ok());
@@ -173,15 +197,9 @@ void LevelDbStore::close() {
   file_scrub_.reset();
   packer_.reset();
   database_.reset();
-  if (!known_ || device_.files().oldest_log == 0) return;
-  StateFile file{known_->state(), device_.files(), {}};
-  for (const auto& [name, bytes] : device_.lengths().logs) {
-    const std::uint64_t number = parse_file_name(name.substr(name.rfind('/') + 1))->number;
-    if (number >= file.files.oldest_log) file.log_bytes[number] = bytes;
-  }
-  // An error is ignored.  The file STATE matters only if the next start finds damage, and without
-  // it the member then recovers from the others, as after a lost disk.
-  maybe(write_state(device_, path_, file).ok());
+  // An error is ignored.  The file STATE matters only if the next start finds damage, and the
+  // checkpoint then usually serves as well.
+  if (known_) maybe(save_state(device_, path_, known_->tracker().state()).ok());
 }
 
 RecordCursor LevelDbStore::cursor() {
@@ -245,6 +263,7 @@ StoreResult<void> LevelDbStore::write(const WriteBatch& batch) {
     return die(std::move(packed.error()));
   keeper_->finish(batch, learned_, scrub_place(), write_batch_);
   if (learned_.needs_note()) options_.reach(Point::kMarkInNote);
+  known_->before_write();
   const leveldb::Status status = outcome(database_->db().Write(synced(), &write_batch_));
   if (!status.ok()) return die(status, "writing records");
   if (batch.metadata && batch.metadata->status != status_) {
@@ -252,9 +271,10 @@ StoreResult<void> LevelDbStore::write(const WriteBatch& batch) {
     status_changed_ = true;
   }
   learned_.became_durable();
-  known_->apply(batch);
+  known_->after_write(batch, learned_.below());
   for (const Action& action : batch.actions)
     lower_erase_from(action.position);
+  maybe(known_->save_if_due().ok());
   return {};
 }
 
@@ -356,7 +376,8 @@ StoreResult<Scrubbed> LevelDbStore::scrub(Position end, std::size_t bytes_max) {
     // then serves a copy from memory.  outcome() asks that layer whether such a read has failed.
     if (const leveldb::Status status = outcome({}); checked && !status.ok())
       checked = tl::unexpected(store_error(status, path_, "checking its files"));
-    if (is_failed_read(checked)) maybe(note_damage(device_, path_, checked.error().text));
+    if (is_failed_read(checked))
+      maybe(note_damage(device_, path_, checked.error().text, recent_tables()));
     if (!checked) return die(checked.error());
     const std::lock_guard<std::mutex> guard(mutex_);
     scrub_ = place;
@@ -411,6 +432,7 @@ StoreResult<void> LevelDbStore::erase_batch(Erasing& erasing) {
   // write has lowered it meanwhile.
   erase_from_.compare_exchange_strong(from, erasing.next.value);
   erased_since_compaction_ += erasing.records;
+  maybe(known_->save_if_due().ok());
   return {};
 }
 
@@ -477,14 +499,17 @@ void LevelDbStore::compact_if_due(Position bound) {
     if (left_by_compaction_ < options_.compact_after_bytes) break;
   }
   erased_since_compaction_ = 0;
+  maybe(known_->save_if_due().ok());
 }
 
 void LevelDbStore::check_state() const {
   HOLDFAST_CHECK(dead_.load() == first_error_.has_value());
-  if (dead_ || packer_ == nullptr) return;
+  if (dead_ || packer_ == nullptr || !known_) return;
   learned_.check_state();
-  known_->check_state();
-  HOLDFAST_CHECK(status_ == known_->status(), status_, known_->status());
+  HOLDFAST_CHECK(!has_wrong_checkpoint_);
+  const StateTracker& tracker = known_->tracker();
+  tracker.check_state();
+  HOLDFAST_CHECK(status_ == tracker.status(), status_, tracker.status());
 }
 
 }  // namespace holdfast::storage

@@ -17,9 +17,11 @@
 #include "protocol/model/points.h"
 #include "protocol/model/replica_store.h"
 
+#include "storage/checkpoint.h"
 #include "storage/database.h"
 #include "storage/file_watch.h"
 #include "storage/files/fail_stop_env.h"
+#include "storage/files/read_watch_env.h"
 #include "storage/files/synced_lengths_env.h"
 #include "storage/known_state.h"
 #include "storage/learned_mark.h"
@@ -58,6 +60,8 @@ struct LevelDbOptions {
   std::size_t key_positions = Restored::kKeyPositionsMax;
   // Called on any lane when the store reaches a coverage point.
   std::function<void(Point)> reach = [](Point) {};
+  // Called on any thread with the size of each read of a table.  May be empty.
+  ReadWatchEnv::OnRead on_read{};
 };
 
 // Stores the records of one replica in a LevelDB directory (docs/internals/storage.md).  Any batch
@@ -110,6 +114,9 @@ class LevelDbStore : public ReplicaStore {
   // Returns one message for each unfinished write that open() skipped.  Requires: open() succeeded.
   const std::vector<std::string>& notes() const { return notes_; }
 
+  // See ReadWatchEnv.
+  std::vector<std::string> recent_tables() const { return reads_.recent_tables(); }
+
   // Checks the derived state against its source (protocol/env/amount.h).
   // It takes no lock, so no other thread may use the store.
   void check_state() const;
@@ -129,6 +136,7 @@ class LevelDbStore : public ReplicaStore {
   tl::unexpected<StoreError> die(StoreError error);
   tl::unexpected<StoreError> die(const leveldb::Status& status, std::string_view doing);
   StoreResult<void> check_noted_damage();
+  StoreResult<std::optional<StateOutline>> recall_state();
   StoreResult<Restored> scan();
   void bypass_cache(bool is_on) const;
   RecordCursor cursor();
@@ -145,6 +153,7 @@ class LevelDbStore : public ReplicaStore {
   std::uint64_t table_bytes_below(Position bound) const;
   void compact_if_due(Position bound);
 
+  ReadWatchEnv reads_;
   // `device_` gives access to the real files, even after an error.  LevelDB uses `env_` instead,
   // which stops changing them at the first error.
   SyncedLengthsEnv device_;
@@ -155,6 +164,9 @@ class LevelDbStore : public ReplicaStore {
 
   std::vector<std::string> notes_;
   bool was_closed_sound_ = false;
+  // True if the checkpoint has given another state than the records, which is a bug.
+  bool has_wrong_checkpoint_ = false;
+  std::optional<Checkpoints> known_;
 
   LearnedMark learned_;
 
@@ -164,7 +176,6 @@ class LevelDbStore : public ReplicaStore {
   std::string value_;
   std::unique_ptr<RunPacker> packer_;
   std::unique_ptr<NoteKeeper> keeper_;
-  std::optional<StateTracker> known_;
   // True if the last batch had WriteBatch::apart set, a hint that its positions are far below those
   // of other batches.  The store begins a new LevelDB table file whenever this value changes, so
   // that distant positions do not share a file.

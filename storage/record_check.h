@@ -25,6 +25,13 @@ struct StoredRecord {
 
   bool has_positions() const { return other.index() == 0; }
 
+  // Returns the mark that the record carries, whatever its kind, or 0.
+  Position learned_below() const {
+    if (const auto* const note = std::get_if<StoreNote>(&other)) return note->learned_below;
+    if (const auto* const all = std::get_if<StoreSummary>(&other)) return all->learned_below;
+    return has_positions() ? mark.learned_below : Position{};
+  }
+
   bool is_run() const { return positions.first != positions.last; }
 };
 

@@ -68,6 +68,21 @@ StoreResult<std::optional<Position>> add_uncovered(RecordCursor& cursor,
   });
 }
 
+void leave_out(const IntervalSet& positions, StoreSummary& summary) {
+  for (const Interval& interval : positions.list()) {
+    summary.learned.remove(interval.first, interval.last);
+    summary.filled.positions.remove(interval.first, interval.last);
+  }
+  for (const auto& [first, key, count] : std::exchange(summary.keys, {})) {
+    for (const Interval& kept : positions.absent(first, first + (count - 1), SIZE_MAX)) {
+      KeyedPosition part{kept.first, key, count};
+      part.key.sequence += kept.first.value - first.value;
+      part.count = static_cast<decltype(part.count)>(kept.last.value - kept.first.value + 1);
+      summary.keys.push_back(part);
+    }
+  }
+}
+
 std::vector<KeyedPosition> keys_above(const Restored& restored, Position from) {
   KeyTable table(Restored::kKeyPositionsMax);
   table.restore(restored.keys, {});
@@ -86,7 +101,10 @@ const char* difference_of(const Scanned& summarized, const Restorer& all) {
   };
   if (!std::ranges::equal(one.unlearned, other.unlearned, {}, outline, outline)) return "the votes";
   if (summarized.restorer.learned_below() != all.learned_below()) return "the mark";
-  if (one.last_stamp.stamp != other.last_stamp.stamp) return "the last time";
+  // A summary keeps the time of an entry that damage has destroyed.
+  if (one.last_stamp.stamp != other.last_stamp.stamp &&
+      !one.metadata.lost.contains(one.last_stamp.position))
+    return "the last time";
   // Only the idempotency keys that both scans must have kept are compared, because the keys that a
   // full KeyTable forgets depend on the order in which it got them.
   const Position from = *std::max(one.keys_from, other.keys_from);
@@ -114,7 +132,8 @@ StoreResult<Scanned> scan_all(RecordCursor cursor) {
 
 StoreResult<Scanned> scan_from_summary(RecordCursor cursor,
                                        const std::string& path,
-                                       std::size_t key_positions) {
+                                       std::size_t key_positions,
+                                       const IntervalSet& changed) {
   Scanned scanned{Restorer(key_positions)};
   if (const auto added = add_records(cursor, Position{}, scanned); !added)
     return tl::unexpected(added.error());
@@ -129,6 +148,7 @@ StoreResult<Scanned> scan_from_summary(RecordCursor cursor,
   auto* const summary = *record == nullptr ? nullptr : std::get_if<StoreSummary>(&(*record)->other);
   if (summary == nullptr) return wrong_summary(path, "its place");
   const Position at = (*record)->positions.last;
+  if (!changed.empty()) leave_out(changed, *summary);
   const auto end = add_uncovered(cursor, at, std::move(*summary), key_positions, scanned);
   if (!end) return tl::unexpected(end.error());
   if (*end < at) return wrong_summary(path, "the last position");

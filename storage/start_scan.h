@@ -25,10 +25,12 @@ struct Scanned {
 
 StoreResult<Scanned> scan_all(RecordCursor cursor);
 
-// Reads everything if there is no summary.  See Restorer for `key_positions`.
+// Reads everything if there is no summary.  See Restorer for `key_positions`.  The summary is not
+// believed at the positions `changed`, whose records a repair has removed or replaced.
 StoreResult<Scanned> scan_from_summary(RecordCursor cursor,
                                        const std::string& path,
-                                       std::size_t key_positions = Restored::kKeyPositionsMax);
+                                       std::size_t key_positions = Restored::kKeyPositionsMax,
+                                       const IntervalSet& changed = {});
 
 // Compares the state found from the summary (`summarized`) with the state found by reading every
 // record (`all`).  Fails with kCorrupt if they differ.

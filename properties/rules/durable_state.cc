@@ -176,39 +176,44 @@ void DurableState::check_marks(const Metadata& next) {
   }
 }
 
-// Adjusts the expected contents after a rebuild of the store.  If the member is still a voter, the
-// only loss allowed is that of learned positions which it now lists as lost.  Any other member is
-// allowed to have lost anything.
+// A member that is no voter after a rebuild of its store may have lost anything.
 void DurableState::on_rebuilt(const Restored& restored) {
-  const Metadata& found = restored.metadata;
-  if (found.status != Status::kVoting) {
-    has_lost_state_ = true;
-    return forget();
+  may_lose_ = true;
+  if (restored.metadata.status == Status::kVoting) return;
+  has_lost_state_ = true;
+  forget();
+}
+
+// The only loss allowed in a repair is that of learned positions which are now listed as lost.
+// Positions that were lost before are expected as learned, unless they are still lost.  So the
+// judge reports one that is neither.
+void DurableState::Contents::lose(const Restored& restored) {
+  for (const Interval& before : metadata.lost.list())
+    if (before.last >= begin) learned.add(std::max(before.first, begin), before.last);
+  metadata.lost = restored.metadata.lost;
+  for (const Interval& listed : metadata.lost.list()) {
+    for (const Interval& lost : restored.learned.absent(listed.first, listed.last, SIZE_MAX)) {
+      learned.remove(lost.first, lost.last);
+      keys.erase(keys.lower_bound(lost.first), keys.upper_bound(lost.last));
+    }
   }
-  if (!contents_) return;
-  // Positions that were lost before are expected as learned, unless they are still lost.  So the
-  // judge reports one that is neither.
-  for (const Interval& before : contents_->metadata.lost.list()) {
-    if (before.last >= contents_->begin)
-      contents_->learned.add(std::max(before.first, contents_->begin), before.last);
-  }
-  for (const Interval& lost : found.lost.list()) {
-    contents_->learned.remove(lost.first, lost.last);
-    contents_->keys.erase(contents_->keys.lower_bound(lost.first),
-                          contents_->keys.upper_bound(lost.last));
-  }
-  contents_->metadata.lost = found.lost;
-  if (!restored.learned.contains(contents_->last_stamp.position))
-    contents_->last_stamp = restored.last_stamp;
+  if (!restored.learned.contains(last_stamp.position)) last_stamp = restored.last_stamp;
 }
 
 void DurableState::on_opened(const Restored& restored, std::size_t key_positions) {
   deletions_ = {};
-  std::string difference = contents_ ? contents_->difference_from(restored) : "";
+  const bool may_lose = std::exchange(may_lose_, false) && contents_;
+  const auto compare = [&] {
+    if (!may_lose) return contents_->difference_from(restored);
+    Contents repaired = *contents_;
+    repaired.lose(restored);
+    return repaired.difference_from(restored);
+  };
+  std::string difference = contents_ ? compare() : "";
   for (const WriteBatch& batch : std::exchange(unsure_, {})) {
     if (difference.empty()) break;
     contents_->apply(batch);
-    const std::string with_batch = contents_->difference_from(restored);
+    const std::string with_batch = compare();
     if (with_batch.empty()) {
       difference.clear();
     } else if (with_batch != difference) {
@@ -223,6 +228,7 @@ void DurableState::on_opened(const Restored& restored, std::size_t key_positions
                              key_positions);
   }
   if (!difference.empty()) difference_ = std::move(difference);
+  if (may_lose) contents_->lose(restored);
   // The keys that this start has left out are still on the disk, where a later start may read them.
   auto keys = contents_ ? std::move(contents_->keys) : std::map<Position, IdempotencyKey>();
   contents_ = Contents::of(restored);

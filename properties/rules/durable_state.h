@@ -28,6 +28,10 @@ class DurableState {
                                       std::size_t key_positions,
                                       std::function<bool()> is_rebuilt);
 
+  // Allows the opening that is under way to report learned positions as lost, because the disk has
+  // given a repair a reason.
+  void allow_lost() { may_lose_ = true; }
+
   // Returns true, once, if a rebuild has lost so much that the member is no longer a voter.
   bool take_loss_of_state() { return std::exchange(has_lost_state_, false); }
 
@@ -64,6 +68,7 @@ class DurableState {
     static Contents of(const Restored& restored);
 
     void apply(const WriteBatch& batch);
+    void lose(const Restored& restored);
     std::string difference_from(const Restored& restored) const;
     std::string difference_in_votes(const Restored& restored) const;
     std::string difference_in_keys(const Restored& restored) const;
@@ -87,6 +92,7 @@ class DurableState {
   std::vector<WriteBatch> unsure_;
   std::string difference_;
   Deletions deletions_;
+  bool may_lose_ = false;
   bool has_lost_state_ = false;
   bool has_early_write_ = false;
 };

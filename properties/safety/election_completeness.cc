@@ -11,6 +11,8 @@ ElectionCompleteness::ElectionCompleteness(const JudgeContext& context)
             {EventKind::kElecting,
              EventKind::kElected,
              EventKind::kProposed,
+             EventKind::kRestoredLost,
+             EventKind::kPassedLost,
              EventKind::kAppendReturned,
              EventKind::kTruncateReturned},
             context) {}
@@ -24,6 +26,10 @@ void ElectionCompleteness::on_event(const Event& e) {
     tenures_[e.node.value].reset();
   } else if (e.kind == EventKind::kElected) {
     elected(e);
+  } else if (e.kind == EventKind::kRestoredLost) {
+    lost_[e.node].positions.add({e.word(0)}, {e.word(1)});
+  } else if (e.kind == EventKind::kPassedLost) {
+    lost_[e.node].passed_below = {e.word(0)};
   } else {
     acknowledged(e);
   }
@@ -32,6 +38,7 @@ void ElectionCompleteness::on_event(const Event& e) {
 void ElectionCompleteness::on_crash(NodeId node) {
   elections_[node.value].reset();
   tenures_[node.value].reset();
+  lost_.erase(node);
 }
 
 void ElectionCompleteness::acknowledged(const Event& e) {
@@ -68,7 +75,11 @@ void ElectionCompleteness::elected(const Event& e) {
 
 void ElectionCompleteness::check_learned(const Event& e, Position last) {
   const ReplicaView& view = facts().replica(e.node);
-  const Position missing = std::max(view.learned.frontier(), view.begin);
+  Position missing = std::max(view.learned.frontier(), view.begin);
+  const Lost& lost = lost_[e.node];
+  while (missing <= last && (view.learned.contains(missing) ||
+                             (missing < lost.passed_below && lost.positions.contains(missing))))
+    missing = missing.next();
   if (missing > last) return;
   violated(e,
            fmt::format("elected with end {}, but its local replica has not learned position {} "

@@ -3,6 +3,7 @@
 // This judge checks that a newly elected coordinator (leader) knows all acknowledged entries.
 
 #include <array>
+#include <map>
 #include <optional>
 
 #include "properties/facts/claim.h"
@@ -50,12 +51,19 @@ class ElectionCompleteness : public Judge {
     std::uint64_t seq = 0;
   };
 
+  // The positions that damage has destroyed at a member, and below which it has passed over them.
+  struct Lost {
+    IntervalSet positions;
+    Position passed_below;
+  };
+
   void acknowledged(const Event& e);
   void elected(const Event& e);
   void check_learned(const Event& e, Position last);
   void proposed(const Event& e);
 
   std::optional<Claim> acknowledged_;
+  std::map<NodeId, Lost> lost_;
   std::array<std::optional<Election>, 256> elections_;
   std::array<std::optional<Tenure>, 256> tenures_;
 };

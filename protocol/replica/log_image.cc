@@ -44,6 +44,33 @@ std::vector<Interval> LogImage::missing(Position from, Position to, std::size_t 
   return learned_.absent(from, to, limit);
 }
 
+bool LogImage::pass_lost() {
+  const auto next = lost_.first_from(passed_below_);
+  if (!next || !learned_.contains(last_stamp_.position) || *next > last_stamp_.position)
+    return false;
+  passed_below_ = last_stamp_.position;
+  return true;
+}
+
+Position LogImage::first_needed(Position from) const {
+  Position p = first_missing(from);
+  while (is_passed(p))
+    p = first_missing(lost_.run_end(p)->next());
+  return p;
+}
+
+std::vector<Interval> LogImage::needed(Position to, std::size_t limit) const {
+  std::vector<Interval> gaps;
+  for (Position p = first_needed(); p <= to && gaps.size() < limit;) {
+    Interval gap = missing(p, to, 1).front();
+    if (const auto lost = lost_.first_from(p); lost && is_passed(*lost))
+      gap.last = std::min(gap.last, lost->previous());
+    gaps.push_back(gap);
+    p = first_needed(gap.last.next());
+  }
+  return gaps;
+}
+
 const Action* LogImage::find(Position p) const {
   const Entry* const entry = entries_.find(p);
   return entry == nullptr ? nullptr : &entry->action;

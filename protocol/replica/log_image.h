@@ -60,6 +60,19 @@ class LogImage {
   // The missing positions that were learned here before damage destroyed their records.
   const IntervalSet& lost() const { return lost_; }
 
+  // Passes over the lost positions that lie below an entry with a time, and returns false if that
+  // changes nothing.  They stay missing, but are no longer *needed*: elections and barriers do not
+  // wait for them.  A later loss must be needed, because the next entry's time follows from it.
+  bool pass_lost();
+
+  bool is_passed(Position p) const { return p < passed_below_ && lost_.contains(p); }
+
+  Position passed_below() const { return passed_below_; }
+
+  // Like first_missing() and missing(), from the start of the log, but without passed positions.
+  Position first_needed(Position from = {}) const;
+  std::vector<Interval> needed(Position to, std::size_t limit) const;
+
   // Returns the lowest missing position that is >= from.
   Position first_missing(Position from) const;
 
@@ -163,6 +176,7 @@ class LogImage {
   std::optional<Position> end_;
   IntervalSet learned_;
   IntervalSet lost_;
+  Position passed_below_;
   KeyTable keys_;
   LastStamp last_stamp_;
   FilledPositions filled_;

@@ -190,6 +190,12 @@ void Replica::end_repair() {
   commits_.when_durable([this] { ports_.tracer.reach(Point::kLostFetched); });
 }
 
+void Replica::pass_lost() {
+  if (image_.metadata().status != Status::kVoting || !image_.pass_lost()) return;
+  ports_.tracer.record(EventKind::kPassedLost, {image_.passed_below().value});
+  progress_.notify_all();
+}
+
 void Replica::begin_commit() {
   stage_boot();
   if (!image_.metadata().lost.empty() && image_.lost().empty()) end_repair();
@@ -677,8 +683,10 @@ void Replica::reserve_rounds(std::uint64_t round) {
     commits_.stage(image_.metadata());
     rounds_staged_in_ = commits_.last_staged();
   }
+  const CommitQueue::Sequence awaited = rounds_staged_in_;
   HOLDFAST_CHECK(round <= image_.metadata().rounds_reserved, round);
   commits_.wait(rounds_staged_in_);
+  HOLDFAST_CHECK(commits_.durable() >= awaited, round);
 }
 
 void Replica::take_over(const MemberListPtr& list) {

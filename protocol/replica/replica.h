@@ -233,6 +233,9 @@ class Replica {
   // does not collect the whole log in memory.  Returns false if `deadline` passes first.
   bool make_room(Instant deadline);
 
+  // See LogImage::pass_lost().  Does nothing unless this replica votes.
+  void pass_lost();
+
   // Reports that a catch-up is over.  The entries that it fetched are written with the next commit.
   void end_catch_up() { commits_.join(); }
 

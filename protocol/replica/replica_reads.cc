@@ -21,6 +21,11 @@ void Replica::on_fetch(const Asker& asker, const FetchRequest& request) {
   if (is_empty || request.to < request.from) return;
   const std::size_t held = reads_in_flight() + waiting_fetches_.size();
   if (held >= std::max(options_.reads_in_flight_max, kFetchesOfARound)) return;
+  // A repeated fetch must not keep a slow disk busy.
+  const auto is_same = [&](const auto& waiting) {
+    return waiting.first.node == asker.node && waiting.first.request == asker.request;
+  };
+  if (std::ranges::any_of(waiting_fetches_, is_same)) return;
   waiting_fetches_.emplace_back(asker, request);
   serve_waiting_fetches();
 }

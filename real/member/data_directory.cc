@@ -690,6 +690,10 @@ std::shared_ptr<ReplicaStore> make_store(const DataDirectory& directory, const C
                                         .bypass_cache = bypass_file_cache};
   storage::RepairOptions repair{.rebuilds = config.repairs_damage || config.repairs_at_start,
                                 .members = config.node.newcomer ? 0 : config.members.size()};
+  repair.free_bytes = [path = directory.path()] {
+    std::error_code error;
+    return std::uint64_t{fs::space(path, error).available};
+  };
   if (config.repairs_at_start) repair.findings_max = SIZE_MAX;
   auto store = std::make_shared<storage::RepairingStore>(
       machine_files(), directory.log_path(), options, storage::DurableOptions(), repair);

@@ -19,7 +19,7 @@ namespace holdfast::scenarios {
 namespace {
 
 constexpr int kRoundsToFind = 2;
-constexpr std::array<std::string_view, 16> kFileKinds{".ldb",
+constexpr std::array<std::string_view, 17> kFileKinds{".ldb",
                                                       ".ldb",
                                                       ".ldb",
                                                       ".ldb",
@@ -33,6 +33,7 @@ constexpr std::array<std::string_view, 16> kFileKinds{".ldb",
                                                       "CURRENT",
                                                       "SYNCED",
                                                       "STATE",
+                                                      "CHECKPOINT",
                                                       "damage",
                                                       "findings"};
 const std::string kUsersFile = std::string("/") + storage::kUsersFolder + "/saved";
@@ -86,30 +87,35 @@ std::optional<sim::DamageSite> DamagedDisk::choose_site(std::uint64_t key) {
   const std::uint64_t used = used_bytes(path);
   if (!path.ends_with(".log") ||
       (spared_ != ".log" && !may_synced_be_old_ && mix(key, 5) % 3 != 0)) {
-    before_damage();
+    before_damage(path);
     return sim::DamageSite{path, mix(key, 3) % used};
   }
   // The store must find a flipped bit in a write-ahead log even if the file SYNCED is out of date,
   // so SYNCED is not synced here.  The log's last write is the hardest case, so half of the flips
   // go there.
-  note_damage();
+  note_damage(path);
   const std::uint64_t last = mix(key, 6) % 2 == 0 ? used : std::min(used, storage::kLogSectorBytes);
   return sim::DamageSite{.path = path, .at = used - 1 - mix(key, 3) % last, .only_flips = true};
 }
 
-void DamagedDisk::before_damage() {
+void DamagedDisk::before_damage(const std::string& path) {
   // A real member syncs the file SYNCED once a second, and real damage mostly strikes writes that
   // are older than that.  So SYNCED is made durable before the damage.
   if (const auto synced = files_.find(directory_ + "/" + storage::kSyncedName))
     files_.sync(*synced);
-  note_damage();
+  note_damage(path);
 }
 
-void DamagedDisk::note_damage() {
+void DamagedDisk::note_damage(const std::string& path) {
   if (!std::exchange(made_users_file_, true)) {
     maybe(files_.make_directory(directory_ + "/" + storage::kUsersFolder) == sim::FileError::kNone);
     maybe(files_.sync_directory(directory_) == sim::FileError::kNone);
     write(directory_ + kUsersFile, kUsersFile);
+  }
+  if (path.ends_with(".ldb") && (!is_damaged_ || !tables_.empty())) {
+    tables_[path] = files_.find(path);
+  } else {
+    tables_.clear();
   }
   is_damaged_ = was_ever_damaged_ = true;
   scrubs_left_ = kRoundsToFind;
@@ -117,6 +123,7 @@ void DamagedDisk::note_damage() {
 
 void DamagedDisk::on_wiped() {
   opened_ = nullptr;
+  tables_.clear();
   scrubs_left_ = 0;
   is_damaged_ = made_users_file_ = false;
 }
@@ -137,12 +144,13 @@ bool DamagedDisk::on_opened() {
   may_synced_be_old_ = false;
   const auto before = std::exchange(opened_, files_.look_up(directory_).directory);
   const bool is_rebuilt = before != nullptr && before != opened_;
-  if (is_rebuilt) {
+  const auto is_gone = [&](const auto& table) { return files_.find(table.first) != table.second; };
+  if (is_rebuilt || (!tables_.empty() && std::ranges::all_of(tables_, is_gone))) {
     is_damaged_ = false;
     scrubs_left_ = 0;
-  } else if (state_file_) {
-    write(directory_ + "/" + storage::kStateName, *state_file_);
+    tables_.clear();
   }
+  if (!is_rebuilt && state_file_) write(directory_ + "/" + storage::kStateName, *state_file_);
   return is_rebuilt;
 }
 

@@ -3,6 +3,7 @@
 // Follows the damage on one machine's disk, in a run whose members repair damage.
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -22,7 +23,7 @@ class DamagedDisk {
   // Chooses a kind of file, a file, and a byte of it that is in use.  Returns nullopt if the store
   // has no files, and otherwise does what before_damage() does.
   std::optional<sim::DamageSite> choose_site(std::uint64_t key);
-  void before_damage();
+  void before_damage(const std::string& path);
 
   // Call when the files have been replaced by an empty disk, or by an older copy.
   void on_wiped();
@@ -44,7 +45,8 @@ class DamagedDisk {
   // True if the files may be damaged.
   bool is_damaged() const { return is_damaged_; }
 
-  // True until a rebuild, or until two rounds of the scrub have passed since the last damage.
+  // True until the damaged files are gone, or until two rounds of the scrub have passed since the
+  // last damage.
   bool may_find_damage() const { return scrubs_left_ > 0; }
 
   bool was_ever_damaged() const { return was_ever_damaged_; }
@@ -55,7 +57,7 @@ class DamagedDisk {
   bool has_users_file() const;
 
  private:
-  void note_damage();
+  void note_damage(const std::string& path);
   void write(const std::string& path, const std::string& bytes);
   std::uint64_t used_bytes(const std::string& path);
 
@@ -65,6 +67,8 @@ class DamagedDisk {
   // The directory that the store had when it was last opened.
   std::shared_ptr<sim::Directory> opened_;
   std::optional<std::string> state_file_;
+  // The damaged tables by their paths, if no other file is damaged.
+  std::map<std::string, std::shared_ptr<sim::File>> tables_;
   int scrubs_left_ = 0;
   bool is_damaged_ = false;
   bool was_ever_damaged_ = false;

@@ -96,7 +96,7 @@ Cluster::Cluster(const sim::WorldOptions& world_options,
                 members_in(world_options, options),
                 world_options.seed),
       membership_(founders_list(world_options, options)),
-      faults_(static_cast<int>(world_options.nodes)),
+      faults_(world_options),
       disks_(
           context(),
           visitors.guests == nullptr ? StoreWatch::Load::kApplication

@@ -1,4 +1,5 @@
-// A damaged store is salvaged and rebuilt, on a simulated disk that may lose power meanwhile.
+// A damaged store is repaired in place or copied, on a simulated disk that may lose power
+// meanwhile.
 
 #include <memory>
 #include <string>
@@ -43,6 +44,7 @@ class Repair : public testing::Test {
   std::string start(const storage::RepairOptions& repair = {.rebuilds = true}) {
     const storage::LevelDbOptions options{.database = {.compression = compression_},
                                           .run_bytes = 1000,
+                                          .summary_bytes = summary_bytes_,
                                           .wall_ms = [this] { return now_ms_; }};
     store_ = std::make_unique<storage::RepairingStore>(
         port_, "/log", options, storage::DurableOptions{.log_zeros = 4096}, repair);
@@ -61,6 +63,32 @@ class Repair : public testing::Test {
     port_.die();
     stop();
     port_.begin_life();
+  }
+
+  // Without its checkpoint, a member that is killed does not know its state.
+  void kill_without_state() {
+    kill();
+    ASSERT_EQ(files_.remove("/log/CHECKPOINT"), sim::FileError::kNone);
+  }
+
+  // Damage in this file needs a whole copy.
+  void break_current() { files_.find("/log/CURRENT")->bytes.front() = '?'; }
+
+  std::vector<std::string> repaired_tables() const { return store_->opening().rebuilt->tables; }
+
+  // Goes on as fill() has begun.
+  void vote_up_to(std::uint64_t last) {
+    for (std::uint64_t at = 7; at <= last; ++at)
+      write({chosen(vote(at - 1, std::to_string(at - 1))), vote(at, std::to_string(at))});
+  }
+
+  // Adds `count` tables, each with four chosen entries from position 7 on.
+  void add_tables(std::uint64_t count) {
+    write({chosen(vote(6, "6"))});
+    for (std::uint64_t at = 7; at < 7 + 4 * count; ++at) {
+      write({chosen(vote(at, std::to_string(at)))});
+      if (at % 4 == 2) restart();
+    }
   }
 
   // A start moves the records of the log into a table.
@@ -123,6 +151,13 @@ class Repair : public testing::Test {
     return all;
   }
 
+  bool passes_check() {
+    stop();
+    storage::FileEnv env(port_);
+    const auto unlocked = [](const std::string&) { return std::optional<std::string>(); };
+    return storage::inspect(env, "/log", unlocked).worst() == storage::Severity::kNote;
+  }
+
   std::vector<std::uint64_t> trusted() { return storage::positions(salvaged()); }
 
   sim::DiskFaultCounts faults_;
@@ -133,6 +168,7 @@ class Repair : public testing::Test {
   Restored found_;
   std::optional<StoreError::Kind> failure_;
   storage::Compression compression_ = storage::Compression::kNone;
+  std::uint64_t summary_bytes_ = 64 << 20;
   std::uint64_t now_ms_ = 1000 * kHourMs;
 };
 
@@ -210,25 +246,143 @@ TEST_F(Repair, ASecondRebuildKeepsTheLostPositions) {
   restart();
   restart();
   flip("4");
+  ASSERT_TRUE(store_->close(store_->read({4}, {4}, 1).error()));
   restart();
   EXPECT_THAT(lost(), ElementsAre(2, 4));
 }
 
-TEST_F(Repair, AThirdFindingWithinADayIsRefused) {
+TEST_F(Repair, AThirdWholeCopyWithinADayIsRefused) {
   fill();
-  for (const char* const name : {"1", "2"}) {
-    flip(name);
+  for (int copy = 0; copy < 3; ++copy) {
     restart();
-    restart();
+    stop();
+    break_current();
   }
-  flip("3");
-  stop();
   now_ms_ += 23 * kHourMs;
   EXPECT_THAT(start(), HasSubstr("finding 3 within a day"));
   stop();
   now_ms_ += 2 * kHourMs;
   EXPECT_EQ(start(), "");
   EXPECT_EQ(store_->findings().size(), 3u);
+}
+
+TEST_F(Repair, ADamagedTableIsRewrittenAndNoOtherIsRead) {
+  summary_bytes_ = 10'000;
+  fill();
+  add_tables(6);
+  const sim::DamageSite site = site_of("<12>");
+  flip(site);
+  const auto read = store_->read({12}, {12}, 1);
+  ASSERT_TRUE(store_->close(read.error()));
+  const sim::DamageSite unread = site_of("<20>");
+  flip(unread);
+  const sim::FileSystemImage before = files_.snapshot();
+  restart();
+  EXPECT_THAT(lost(), ElementsAre(12)) << "the scrub will find the other one";
+  EXPECT_THAT(repaired_tables(), ElementsAre(site.path.substr(5)));
+  EXPECT_EQ(files_.find("/log.damaged/" + site.path.substr(5))->bytes, before.files.at(site.path));
+  const sim::DamageSite other = site_of("<16>");
+  EXPECT_EQ(files_.find(other.path)->bytes, before.files.at(other.path));
+  flip(unread);
+  EXPECT_TRUE(passes_check());
+}
+
+TEST_F(Repair, AnOlderVoteInAnotherTableDoesNotComeBack) {
+  fill();
+  write({vote(6, "other", 2)});
+  restart();
+  write({chosen(vote(6, "other", 2)), vote(7, "7")});
+  restart();
+  flip("other");
+  restart();
+  EXPECT_THAT(repaired_tables(), testing::SizeIs(1));
+  EXPECT_THAT(lost(), ElementsAre(6));
+  EXPECT_THAT(store_->read({6}, {6}, 1).value(), ElementsAre());
+  EXPECT_TRUE(passes_check());
+}
+
+TEST_F(Repair, ALostTruncationStillSaysWhereTheLogBegins) {
+  fill();
+  write({chosen(vote(6, "6"))});
+  restart();
+  write({chosen(storage::written({7}, {1}, Value::truncate({3}))), chosen(vote(8, "8"))});
+  restart();
+  flip("8");
+  restart();
+  EXPECT_THAT(repaired_tables(), testing::SizeIs(1));
+  EXPECT_THAT(lost(), ElementsAre(7, 8));
+  EXPECT_EQ(found_.begin.position, Position{3});
+  EXPECT_TRUE(passes_check());
+}
+
+TEST_F(Repair, AMemberThatHasCrashedKeepsItsVote) {
+  fill();
+  Metadata promise = found_.metadata;
+  promise.promised = {9};
+  ASSERT_TRUE(store_->write({.metadata = promise, .actions = {vote(7, "7", 9)}}));
+  kill();
+  files_.lose_power({}, 1);
+  flip("2");
+  restart();
+  EXPECT_THAT(lost(), ElementsAre(2));
+  EXPECT_EQ(found_.metadata.promised, Ballot{9});
+  EXPECT_THAT(found_.unlearned, ElementsAre(vote(6, "6"), vote(7, "7", 9)));
+}
+
+// The entries fill several memtables, so the checkpoint of the start is long out of date.
+TEST_F(Repair, EachNewLogGetsACheckpoint) {
+  fill();
+  vote_up_to(1999);
+  port_.drain();
+  kill();
+  flip("100");
+  restart();
+  EXPECT_THAT(lost(), ElementsAre(100));
+  EXPECT_THAT(found_.unlearned, ElementsAre(vote(1999, "1999")));
+}
+
+TEST_F(Repair, ACrashAndADamagedOpenVoteCostTheVote) {
+  fill();
+  kill();
+  flip("6");
+  restart();
+  EXPECT_TRUE(found_.metadata.is_rebuilt_empty());
+}
+
+TEST_F(Repair, ACheckpointIsVoidOnceItsLogIsRetired) {
+  fill();
+  const std::string checkpoint = files_.find("/log/CHECKPOINT")->bytes;
+  write({vote(7, "7")});
+  restart();
+  kill();
+  sim::FileSystemImage image = files_.snapshot();
+  image.files["/log/CHECKPOINT"] = checkpoint;
+  files_.restore(image);
+  flip("2");
+  restart();
+  EXPECT_TRUE(found_.metadata.is_rebuilt_empty());
+}
+
+TEST_F(Repair, ABadSectorThatSpoilsTwoMebibytesIsRepaired) {
+  fill();
+  vote_up_to(700);
+  restart();
+  stop();
+  constexpr std::uint64_t kLargestFolio = 12;
+  files_.damage(site_of("<20>"), sim::FileSystem::Damage::kSector, kLargestFolio);
+  ASSERT_EQ(start(), "");
+  EXPECT_THAT(repaired_tables(), testing::SizeIs(1));
+  EXPECT_THAT(lost().size(), testing::AllOf(testing::Gt(400u), testing::Lt(430u)));
+}
+
+TEST_F(Repair, AWholeCopyIsNotBegunWithoutRoom) {
+  fill();
+  stop();
+  break_current();
+  EXPECT_THAT(start({.rebuilds = true, .free_bytes = [] { return 20'000; }}),
+              HasSubstr("no room for a second copy"));
+  restart();
+  EXPECT_THAT(lost(), ElementsAre());
 }
 
 TEST_F(Repair, AnOldDirectoryGetsFormat4AndKeepsItsVote) {
@@ -244,7 +398,7 @@ TEST_F(Repair, AnOldDirectoryGetsFormat4AndKeepsItsVote) {
 
 TEST_F(Repair, AnOldDirectoryWithoutItsStateGetsFormat4Too) {
   fill(2);
-  kill();
+  kill_without_state();
   flip("2");
   restart();
   EXPECT_TRUE(found_.metadata.is_rebuilt_empty());
@@ -253,7 +407,7 @@ TEST_F(Repair, AnOldDirectoryWithoutItsStateGetsFormat4Too) {
 
 TEST_F(Repair, WithoutItsStateAMemberKeepsOnlyChosenEntries) {
   fill();
-  kill();
+  kill_without_state();
   flip("2");
   EXPECT_THAT(start({.rebuilds = true, .members = 2}), HasSubstr("a cluster of 3 members"));
   EXPECT_FALSE(files_.exists("/log.new"));
@@ -270,7 +424,7 @@ TEST_F(Repair, AStateFileIsVoidAfterAnotherOpening) {
   const std::string state = files_.find("/log/STATE")->bytes;
   ASSERT_EQ(start(), "");
   write({vote(7, "7")});
-  kill();
+  kill_without_state();
   sim::FileSystemImage image = files_.snapshot();
   image.files["/log/STATE"] = state;
   files_.restore(image);
@@ -285,7 +439,8 @@ TEST_F(Repair, ABadSectorIsRepairedOnlyWithTheState) {
   const sim::FileSystemImage stopped = files_.snapshot();
   sim::DamageSite site = site_of("<2>");
   site.at += 2000;
-  ASSERT_EQ(files_.remove("/log/STATE"), sim::FileError::kNone);
+  for (const char* const state : {"/log/STATE", "/log/CHECKPOINT"})
+    ASSERT_EQ(files_.remove(state), sim::FileError::kNone);
   files_.damage(site, sim::FileSystem::Damage::kSector, 0);
   EXPECT_THAT(start(), HasSubstr("Input/output error"));
   kill();
@@ -297,25 +452,29 @@ TEST_F(Repair, ABadSectorIsRepairedOnlyWithTheState) {
 
 TEST_F(Repair, AFullDiskRefusesTheRebuildAndLosesNothing) {
   fill();
+  vote_up_to(50);
+  restart();
   stop();
-  flip("2");
+  flip("20");
   port_.set_free_space(20'000);
-  EXPECT_THAT(start(), HasSubstr("no room for a second copy"));
+  EXPECT_THAT(start(), HasSubstr("no room for one more table"));
   EXPECT_FALSE(files_.exists("/log.new"));
   port_.clear_free_space();
   restart();
-  EXPECT_THAT(lost(), ElementsAre(2));
+  EXPECT_THAT(lost(), ElementsAre(20));
 }
 
 // The error may pass, so the exit code must not say that the files are damaged.
 TEST_F(Repair, AReadErrorOnAFullDiskStaysAReadError) {
   fill();
+  vote_up_to(50);
+  restart();
   stop();
-  sim::DamageSite site = site_of("<2>");
+  sim::DamageSite site = site_of("<20>");
   site.at += 2000;
   files_.damage(site, sim::FileSystem::Damage::kSector, 0);
   port_.set_free_space(20'000);
-  EXPECT_THAT(start(), HasSubstr("no room for a second copy"));
+  EXPECT_THAT(start(), HasSubstr("no room for one more table"));
   EXPECT_EQ(failure_, StoreError::Kind::kIo);
 }
 

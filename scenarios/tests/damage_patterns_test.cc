@@ -23,9 +23,12 @@ bool leaves_copies(unsigned pattern) {
   return (pattern & pattern >> kPatternEntries & pattern >> 2 * kPatternEntries) == 0;
 }
 
+// Whether the members run when their blocks are damaged, or have all lost power.
+enum class Before : std::uint8_t { kRunning, kCrashed };
+
 // The last append makes the members store that the four entries are chosen, and their restarts move
 // the entries into tables.
-RunPlan plan_of_pattern(unsigned pattern) {
+RunPlan plan_of_pattern(unsigned pattern, Before before) {
   RunPlan plan;
   plan.scenario = "damaged_disks";
   plan.world.seed = pattern;
@@ -48,6 +51,12 @@ RunPlan plan_of_pattern(unsigned pattern) {
     plan.faults.push_back({.kind = sim::FaultKind::kRestart,
                            .at = Duration::milliseconds(3000 + 100 * i),
                            .duration = Duration::milliseconds(10),
+                           .target = sim::node_at(i)});
+  }
+  for (unsigned i = 0; i < kPatternMembers && before == Before::kCrashed; ++i) {
+    plan.faults.push_back({.kind = sim::FaultKind::kCrashLost,
+                           .at = Duration::milliseconds(3400),
+                           .duration = Duration::milliseconds(200),
                            .target = sim::node_at(i)});
   }
   return plan;
@@ -75,14 +84,17 @@ unsigned damage_blocks(Cluster& cluster, unsigned pattern) {
 }
 
 // Returns true if all members have the whole log.
-bool play_pattern(unsigned pattern, StackPool& stacks) {
-  const RunPlan plan = plan_of_pattern(pattern);
+bool play_pattern(unsigned pattern, Before before, StackPool& stacks) {
+  const RunPlan plan = plan_of_pattern(pattern, before);
   unsigned damaged = 0;
   bool is_whole = true;
   RunHooks hooks;
   hooks.at_start = [&](Cluster& cluster) {
-    cluster.world().at(Instant() + Duration::milliseconds(3500),
-                       [&] { damaged = damage_blocks(cluster, pattern); });
+    cluster.world().at(Instant() + Duration::milliseconds(3500), [&] {
+      for (unsigned member = 0; member < kPatternMembers; ++member)
+        EXPECT_EQ(cluster.world().up(sim::node_at(member)), before == Before::kRunning);
+      damaged = damage_blocks(cluster, pattern);
+    });
   };
   hooks.at_end = [&](Cluster& cluster) {
     for (unsigned member = 0; member < kPatternMembers; ++member) {
@@ -104,16 +116,23 @@ bool play_pattern(unsigned pattern, StackPool& stacks) {
 TEST(DamagePatterns, SomePatternsHealIfTheyLeaveACopyOfEachEntry) {
   StackPool stacks;
   for (unsigned pattern = 0; pattern < kPatterns && !HasFailure(); pattern += 117)
-    play_pattern(pattern, stacks);
+    play_pattern(pattern, pattern % 2 == 0 ? Before::kRunning : Before::kCrashed, stacks);
+}
+
+unsigned heal_all_patterns(Before before) {
+  StackPool stacks;
+  unsigned healed = 0;
+  for (unsigned pattern = 0; pattern < kPatterns && !testing::Test::HasFailure(); ++pattern)
+    healed += play_pattern(pattern, before, stacks) ? 1 : 0;
+  return healed;
 }
 
 TEST(DamagePatternsLong, AllPatternsHealIfTheyLeaveACopyOfEachEntry) {
-  StackPool stacks;
-  unsigned healed = 0;
-  for (unsigned pattern = 0; pattern < kPatterns && !HasFailure(); ++pattern)
-    healed += play_pattern(pattern, stacks) ? 1 : 0;
-  EXPECT_EQ(healed, 2401u);
-  RecordProperty("healed", static_cast<int>(healed));
+  EXPECT_EQ(heal_all_patterns(Before::kRunning), 2401u);
+}
+
+TEST(DamagePatternsLong, TheyAlsoHealIfEveryMemberHasCrashed) {
+  EXPECT_EQ(heal_all_patterns(Before::kCrashed), 2401u);
 }
 
 }  // namespace

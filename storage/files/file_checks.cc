@@ -126,8 +126,11 @@ Status LogFileScan::advance(leveldb::Env& env, std::size_t& budget) {
   return Status::OK();
 }
 
-Status scan_log_file(leveldb::Env& env, const std::string& name, LogScan& scan) {
-  Status status = scan_whole(env, name, scan, {});
+Status scan_log_file(leveldb::Env& env,
+                     const std::string& name,
+                     LogScan& scan,
+                     LogScanner::OnBatch on_batch) {
+  Status status = scan_whole(env, name, scan, std::move(on_batch));
   if (!status.ok() || !scan.damage || scan.damage->intact_behind) return status;
   std::uint64_t written = 0;
   status = env.GetFileSize(name + std::string(kWrittenEnding), &written);

@@ -80,7 +80,10 @@ class LogFileScan {
 };
 
 // Scans a whole write-ahead log.
-leveldb::Status scan_log_file(leveldb::Env& env, const std::string& name, LogScan& scan);
+leveldb::Status scan_log_file(leveldb::Env& env,
+                              const std::string& name,
+                              LogScan& scan,
+                              LogScanner::OnBatch on_batch = {});
 
 // Scans a whole MANIFEST, and applies its intact part to `manifest`.
 leveldb::Status scan_manifest(leveldb::Env& env,

@@ -67,7 +67,10 @@ leveldb::Status SyncedLengthsEnv::NewWritableFile(const std::string& name,
   *file = new WatchedFile(*file, on_synced, is_manifest ? &unsynced_edits_ : nullptr);
   const std::lock_guard lock(mutex_);
   growing_[name] = {};
-  if (!is_manifest) return status;
+  if (!is_manifest) {
+    newest_log_ = std::stoull(name.substr(name.rfind('/') + 1));
+    return status;
+  }
   files_ = {};
   unsynced_edits_.clear();
   edits_.emplace([this](std::string_view edit, bool) { files_.apply(edit); });

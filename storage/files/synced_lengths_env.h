@@ -5,6 +5,7 @@
 // these files while they grow.  It also follows the edits written to the MANIFEST, so that it knows
 // the files in use even if the MANIFEST on the disk gets damaged.
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -45,6 +46,9 @@ class SyncedLengthsEnv final : public leveldb::EnvWrapper {
   // Returns what is durable of the MANIFEST and of each log, by path.
   std::map<std::string, Written> growing_files() const;
 
+  // Returns the number of the newest write-ahead log that was created through this Env, or 0.
+  std::uint64_t newest_log() const { return newest_log_; }
+
   // Returns the path of the newest MANIFEST.
   std::string manifest() const;
 
@@ -61,6 +65,7 @@ class SyncedLengthsEnv final : public leveldb::EnvWrapper {
   leveldb::Status RemoveFile(const std::string& name) override;
 
  private:
+  std::atomic<std::uint64_t> newest_log_ = 0;
   mutable std::mutex mutex_;
   Lengths lengths_;
   std::map<std::string, Written> growing_;

@@ -29,6 +29,22 @@ KeyVersion entry_of(const TableBlock& block) {
 
 }  // namespace
 
+std::vector<KeyVersion> versions_in(std::string_view batch) {
+  constexpr std::size_t kHeaderBytes = 12;
+  if (batch.size() < kHeaderBytes) return {};
+  std::uint64_t sequence = little_endian(batch.substr(0, 8));
+  std::vector<KeyVersion> versions;
+  for (batch.remove_prefix(kHeaderBytes); !batch.empty();) {
+    const bool has_value = batch.front() != 0;
+    batch.remove_prefix(1);
+    const auto key = take_string(batch);
+    const auto value = has_value ? take_string(batch) : std::nullopt;
+    if (!key || has_value != value.has_value()) return {};
+    versions.push_back({*key, sequence++, value});
+  }
+  return versions;
+}
+
 TableScan::TableScan(leveldb::Env& env,
                      const std::string& name,
                      std::uint64_t size,
@@ -44,7 +60,7 @@ TableScan::TableScan(leveldb::Env& env,
   const leveldb::Status status =
       opened.ok() ? twice([&] { return check_table_end(env, name, size, budget, &index); })
                   : opened;
-  if (status.IsIOError()) ++damage_.failed_reads;
+  damage_.has_unreadable_index = status.IsIOError();
   damage_.has_bad_index = !status.ok() || !take_index(std::move(index), size);
   if (damage_.has_bad_index) find_blocks();
 }
@@ -54,7 +70,7 @@ TableScan::~TableScan() = default;
 // Returns false if the read fails.  `bytes` may be fewer than `count`.
 bool TableScan::read(std::uint64_t at, std::uint64_t count, std::string& bytes) {
   if (twice([&] { return read_piece(*file_, at, count, bytes); }).ok()) return true;
-  ++damage_.failed_reads;
+  damage_.unreadable.add(at, count);
   return false;
 }
 

@@ -28,6 +28,28 @@ struct KeyVersion {
   std::optional<std::string_view> value{};
 };
 
+// Returns the writes of one batch of a write-ahead log, or nothing if the batch is malformed.
+std::vector<KeyVersion> versions_in(std::string_view batch);
+
+// Counts the places of a file at which the device refuses to read.  Linux reads and fails whole
+// folios of its page cache, so one bad sector spoils all reads in up to 2 MiB, which count as one.
+class BadPlaces {
+ public:
+  // Requires: `at` does not fall from call to call.
+  void add(std::uint64_t at, std::uint64_t bytes) {
+    constexpr std::uint64_t kLargestFolio = 2 << 20;
+    if (count_ > 0 && at < spoiled_until_) return;
+    ++count_;
+    spoiled_until_ = at + bytes + kLargestFolio;
+  }
+
+  std::size_t count() const { return count_; }
+
+ private:
+  std::size_t count_ = 0;
+  std::uint64_t spoiled_until_ = 0;
+};
+
 class TableScan {
  public:
   struct Damage {
@@ -35,8 +57,9 @@ class TableScan {
     std::vector<KeyRange> hidden;
     // The offsets of the blocks of which nothing could be read.
     std::set<std::uint64_t> blocks;
-    // The number of reads that the device has refused twice.
-    std::size_t failed_reads = 0;
+    // The reads of records that the device has refused twice.
+    BadPlaces unreadable;
+    bool has_unreadable_index = false;
     bool has_bad_index = false;
 
     bool any() const { return !hidden.empty(); }

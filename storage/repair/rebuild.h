@@ -6,6 +6,8 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
+#include <vector>
 
 #include "storage/known_state.h"
 #include "storage/rescue.h"
@@ -29,6 +31,9 @@ struct Rebuilt {
   IntervalSet lost{};
   // False if the member has to recover as after a lost disk.
   bool keeps_state = false;
+  // The names of the tables that were repaired in place (table_repair.h).  Empty after a whole
+  // copy.
+  std::vector<std::string> tables{};
 };
 
 // Copies `remains` into `target`, which gets format 4 or later.  After an error the copy is

@@ -4,18 +4,36 @@
 #include <cerrno>
 #include <utility>
 
+#include "protocol/env/at_scope_end.h"
 #include "protocol/env/check.h"
 
 #include "storage/damage_note.h"
+#include "storage/repair/crashed_state.h"
 #include "storage/repair/salvage.h"
+#include "storage/repair/table_repair.h"
 
 namespace holdfast::storage {
 namespace {
 
 constexpr std::uint64_t kDayMs = 86'400'000;
-// A bad sector spoils one or two reads.  If many more fail, the device as a whole does not work,
-// and the files may be intact.
-constexpr std::size_t kFailedReadsMax = 100;
+// If the reads fail at more places than this, the device as a whole does not work, and the files
+// may be intact.
+constexpr std::size_t kBadPlacesMax = 16;
+// A repair in place costs so little that a disk may have this many times as many of them.
+constexpr std::size_t kTableRepairsPerCopy = 8;
+
+bool shows_damage(const StoreResult<Restored>& opened) {
+  return !opened &&
+         (opened.error().kind == StoreError::Kind::kCorrupt || is_device_error(opened.error()));
+}
+
+// Makes reads come from the device, and not from a cache, while it exists.
+auto bypass_cache(const LevelDbOptions& options) {
+  if (options.bypass_cache) options.bypass_cache(true);
+  return AtScopeEnd([&options] {
+    if (options.bypass_cache) options.bypass_cache(false);
+  });
+}
 
 // Returns `error` with a new text.
 tl::unexpected<StoreError> not_rebuilt(StoreError error,
@@ -38,7 +56,10 @@ RepairingStore::RepairingStore(Files& files,
       durable_(durable),
       repair_(repair),
       env_(files, durable),
-      replacement_(files, path_) {}
+      counted_env_(env_.get(), [this](std::size_t bytes) { bytes_read_ += bytes; }),
+      replacement_(files, path_) {
+  options_.on_read = [this](std::size_t bytes) { bytes_read_ += bytes; };
+}
 
 RepairingStore::~RepairingStore() {
   if (store_ != nullptr) store_->close();
@@ -49,7 +70,8 @@ bool RepairingStore::close(const std::optional<StoreError>& failure) {
   const bool was_open = std::exchange(is_open_, false);
   const bool is_damage = failure && (failure->kind == StoreError::Kind::kCorrupt ||
                                      (repair_.rebuilds && is_device_error(*failure)));
-  if (was_open && is_damage) maybe(note_damage(env_.get(), path_, failure->text));
+  if (was_open && is_damage)
+    maybe(note_damage(env_.get(), path_, failure->text, store_->recent_tables()));
   const bool lacks_files = was_open && !store_->look_at_files(Look::kThorough);
   const bool is_noted = was_open && noted_damage(env_.get(), path_);
   // A write-ahead log may be damaged or gone while LevelDB still has its records in memory.
@@ -71,10 +93,15 @@ StoreResult<Restored> RepairingStore::open() {
   HOLDFAST_REQUIRE(!is_open_);
   if (auto resumed = replacement_.resume(); !resumed) return tl::unexpected(resumed.error());
   findings_ = read_findings(env_.get(), path_);
-  auto restored = open_or_rebuild();
+  auto restored = open_or_repair();
+  {
+    const std::lock_guard lock(mutex_);
+    progress_.reset();
+  }
   if (!restored) return restored;
   is_open_ = true;
-  if (const auto& rebuilt = opening_.rebuilt)
+  if (!opening_.finding.empty()) note_finding(path_);
+  if (const auto& rebuilt = opening_.rebuilt; rebuilt && rebuilt->tables.empty())
     options_.reach(rebuilt->keeps_state ? Point::kRebuilt : Point::kRebuiltWithoutState);
   correct_times();
   is_repairing_ = replacement_.has_damaged();
@@ -82,25 +109,67 @@ StoreResult<Restored> RepairingStore::open() {
   return restored;
 }
 
-StoreResult<Restored> RepairingStore::open_or_rebuild() {
+StoreResult<Restored> RepairingStore::open_or_repair() {
   const std::optional<std::string> noted = noted_damage(env_.get(), path_);
-  if (noted) {
-    opening_.finding = noted->empty() ? path_ + ": the member has found damage earlier" : *noted;
-    if (auto sound = refuse_failing_device(); !sound) return tl::unexpected(sound.error());
+  if (!noted) return repair_and_open(open_store());
+  begin_repair(noted->empty() ? path_ + ": the member has found damage earlier" : *noted);
+  // If no table is to blame, the opening checks the whole directory, which may have healed.
+  const auto repaired = repair_near(noted_suspects(env_.get(), path_),
+                                    {StoreError::Kind::kCorrupt, opening_.finding});
+  if (!repaired) return tl::unexpected(repaired.error());
+  return repair_and_open(open_store());
+}
+
+// Tries the cheapest repair first.  One in place may leave other damage, which the next round
+// finds.
+StoreResult<Restored> RepairingStore::repair_and_open(StoreResult<Restored> opened) {
+  constexpr int kRounds = 3;
+  for (int round = 0; round < kRounds && shows_damage(opened); ++round) {
+    if (opening_.rebuilt && opening_.rebuilt->tables.empty()) break;
+    const StoreError damage = opened.error();
+    if (opening_.finding.empty()) {
+      opening_.is_new = true;
+      begin_repair(damage.text);
+    }
+    if (!repair_.rebuilds) break;
+    const auto repaired = round == 0 ? repair_near(store_->recent_tables(), damage) : false;
+    if (!repaired) return tl::unexpected(repaired.error());
+    if (auto done = *repaired ? StoreResult<void>() : repair_all(damage); !done)
+      return tl::unexpected(done.error());
+    opened = open_store();
   }
-  auto restored = open_store();
-  if (restored && noted) {
-    findings_.push_back({wall_ms(), opening_.finding});
-    maybe(write_findings(env_.get(), path_, findings_).ok());
+  return opened;
+}
+
+// The slowest repair reads the tables three times: to check, to survey and to copy them.
+void RepairingStore::begin_repair(std::string finding) {
+  opening_.finding = std::move(finding);
+  std::vector<std::string> names;
+  std::uint64_t bytes = 0;
+  maybe(files_.list(path_, &names) == 0);
+  for (const std::string& name : names) {
+    const auto file = parse_file_name(name);
+    std::uint64_t size = 0;
+    if (file && file->kind == FileKind::kTable && files_.size(path_ + "/" + name, &size) == 0)
+      bytes += size;
   }
-  if (restored) return restored;
-  const StoreError& error = restored.error();
-  if (error.kind != StoreError::Kind::kCorrupt && !is_device_error(error)) return restored;
-  if (!noted) opening_ = {.finding = error.text, .is_new = true};
-  if (!repair_.rebuilds) return restored;
-  return refuse_failing_device(error.cause)
-      .and_then([&] { return rebuild_store(error); })
-      .and_then([this] { return open_store(); });
+  const std::lock_guard lock(mutex_);
+  progress_ = {.found_ms = wall_ms(), .finding = opening_.finding};
+  bytes_read_ = 0;
+  bytes_to_read_ = 1 + bytes * (opening_.is_new ? 2 : 3);
+}
+
+std::optional<RepairingStore::Progress> RepairingStore::progress() const {
+  const std::lock_guard lock(mutex_);
+  std::optional<Progress> now = progress_;
+  const std::uint64_t percent = std::min<std::uint64_t>(bytes_read_ * 100 / bytes_to_read_, 99);
+  if (now) now->percent = static_cast<unsigned>(percent);
+  return now;
+}
+
+void RepairingStore::note_finding(const std::string& directory) {
+  if (!std::exchange(has_noted_finding_, true)) findings_.push_back({wall_ms(), opening_.finding});
+  maybe(write_findings(env_.get(), directory, findings_).ok());
 }
 
 // Corrects the findings of damage that a wrong clock has dated in the future.  They would otherwise
@@ -113,23 +182,75 @@ void RepairingStore::correct_times() {
   maybe(write_findings(env_.get(), path_, findings_).ok());
 }
 
-StoreResult<void> RepairingStore::refuse_failing_device(StoreError::Cause cause) const {
+StoreResult<void> RepairingStore::refuse_failing_device(std::size_t findings_max,
+                                                        StoreError::Cause cause) const {
   const std::uint64_t now = wall_ms();
-  const auto recent = std::ranges::count_if(findings_, [now](const PastFinding& finding) {
-    return std::max(now, finding.at_ms) - std::min(now, finding.at_ms) < kDayMs;
-  });
-  if (!repair_.rebuilds || static_cast<std::size_t>(recent) < repair_.findings_max) return {};
+  const auto recent =
+      std::ranges::count_if(findings_,
+                            [now](const PastFinding& finding) {
+                              return std::max(now, finding.at_ms) - std::min(now, finding.at_ms) <
+                                     kDayMs;
+                            }) -
+      (has_noted_finding_ ? 1 : 0);
+  if (static_cast<std::size_t>(recent) < findings_max) return {};
   return not_rebuilt({StoreError::Kind::kCorrupt, "", 0, cause},
                      opening_.finding,
                      "this is finding " + std::to_string(recent + 1) +
                          " within a day: replace the disk, or start once with --repair");
 }
 
-StoreResult<void> RepairingStore::rebuild_store(const StoreError& damage) {
+// Returns false if the damage is not among `suspects`, or needs a whole copy.
+StoreResult<bool> RepairingStore::repair_near(const std::vector<std::string>& suspects,
+                                              const StoreError& damage) {
+  HOLDFAST_REQUIRE(!is_open_);
+  if (!repair_.rebuilds) return false;
+  const std::size_t copies = std::min(repair_.findings_max, SIZE_MAX / kTableRepairsPerCopy);
+  if (auto sound = refuse_failing_device(copies * kTableRepairsPerCopy, damage.cause); !sound)
+    return tl::unexpected(sound.error());
+  const auto uncached = bypass_cache(options_);
+  // The errors of these two come again in repair_all(), unless the store opens after all.
+  if (save_crashed_state(env_.get(), path_).value_or(false)) options_.reach(Point::kCrashedState);
+  const auto salvage = Salvage::open_near(env_.get(), path_, suspects);
+  if (!salvage) return false;
+  const auto repaired = repair_tables(**salvage, damage);
+  return repaired || !is_device_error(repaired.error()) ? repaired : false;
+}
+
+StoreResult<bool> RepairingStore::repair_tables(const Salvage& salvage, const StoreError& damage) {
+  auto planned = plan_table_repair(env_.get(), path_, salvage, options_);
+  if (!planned || !*planned) return planned.map([](const auto&) { return false; });
+  TableRepair& repair = **planned;
+  auto done = refuse_loss(salvage, repair.result, damage).and_then([&] {
+    return write_table_repair(env_.get(), path_, repair, options_.database);
+  });
+  if (!done && done.error().kind == StoreError::Kind::kFull)
+    return not_rebuilt(
+        damage, opening_.finding, "the disk has no room for one more table: free some space");
+  for (const auto& [table, bytes] : repair.tables)
+    if (done) done = replacement_.swap_table(table);
+  if (!done) return tl::unexpected(done.error());
+  options_.reach(Point::kTableRepaired);
+  note_finding(path_);
+  // A start that does not see a clean stop begins a round of the scrub, which finds further damage.
+  maybe(env_.get().RemoveFile(path_ + "/" + kDamageName).ok());
+  if (const auto& earlier = opening_.rebuilt) {
+    std::vector<std::string>& tables = repair.result.tables;
+    tables.insert(tables.begin(), earlier->tables.begin(), earlier->tables.end());
+  }
+  opening_.rebuilt = std::move(repair.result);
+  return true;
+}
+
+StoreResult<void> RepairingStore::repair_all(const StoreError& damage) {
   HOLDFAST_REQUIRE(repair_.rebuilds && !is_open_);
-  if (options_.bypass_cache) options_.bypass_cache(true);
-  auto rebuilt = salvage_and_copy(damage);
-  if (options_.bypass_cache) options_.bypass_cache(false);
+  const auto uncached = bypass_cache(options_);
+  const auto salvage = save_crashed_state(env_.get(), path_).and_then([this](bool) {
+    return Salvage::open(counted_env_, path_);
+  });
+  if (!salvage) return tl::unexpected(salvage.error());
+  if (const auto repaired = repair_tables(**salvage, damage); !repaired || *repaired)
+    return repaired.map([](bool) {});
+  auto rebuilt = copy(**salvage, damage);
   if (rebuilt) return replacement_.commit().map([&] { opening_.rebuilt = std::move(*rebuilt); });
   maybe(replacement_.remove_new() == 0);
   if (rebuilt.error().kind != StoreError::Kind::kFull) return tl::unexpected(rebuilt.error());
@@ -138,23 +259,20 @@ StoreResult<void> RepairingStore::rebuild_store(const StoreError& damage) {
                      "the disk has no room for a second copy of the log: free some space");
 }
 
-StoreResult<Rebuilt> RepairingStore::salvage_and_copy(const StoreError& damage) {
-  const auto opened = Salvage::open(env_.get(), path_);
-  if (!opened) return tl::unexpected(opened.error());
-  const Salvage& salvage = **opened;
-  const Rebuilt at_best{.keeps_state = salvage.state() != nullptr};
-  return refuse_loss(salvage, at_best, damage)
-      .and_then([this] { return replacement_.prepare(); })
-      .and_then([&](const std::string& to) { return copy(salvage, to); })
-      .and_then([&](const Rebuilt& made) {
-        return refuse_loss(salvage, made, damage).map([&] { return made; });
-      });
-}
-
-StoreResult<Rebuilt> RepairingStore::copy(const Salvage& salvage, const std::string& to) {
-  HOLDFAST_REQUIRE(to != path_, to);
+StoreResult<Rebuilt> RepairingStore::copy(const Salvage& salvage, const StoreError& damage) {
+  const auto to =
+      refuse_failing_device(repair_.findings_max, damage.cause)
+          .and_then([&] {
+            return refuse_loss(salvage, {.keeps_state = salvage.state() != nullptr}, damage);
+          })
+          .and_then([this] { return replacement_.prepare(); });
+  if (!to) return tl::unexpected(to.error());
+  if (repair_.free_bytes && repair_.free_bytes() < salvage.table_bytes())
+    return tl::unexpected(StoreError{StoreError::Kind::kFull, ""});
   const auto records = salvage.records();
-  const auto target = make_leveldb_store(files_, to, options_, durable_);
+  LevelDbOptions uncounted = options_;
+  uncounted.on_read = {};
+  const auto target = make_leveldb_store(files_, *to, uncounted, durable_);
   auto rebuilt = target->open().and_then([&](const Restored&) {
     return rebuild({salvage.state(), salvage.metadata(), salvage.begin(), *records}, *target);
   });
@@ -163,10 +281,8 @@ StoreResult<Rebuilt> RepairingStore::copy(const Salvage& salvage, const std::str
   // opening would do that, and could run out of space when there is no way back.
   if (auto flushed = target->flush(); !flushed) return tl::unexpected(flushed.error());
   target->close();
-  findings_.push_back({wall_ms(), opening_.finding});
-  const leveldb::Status status = write_findings(env_.get(), to, findings_);
-  if (!status.ok()) return tl::unexpected(store_error(status, to, "writing the findings"));
-  return rebuilt;
+  note_finding(*to);
+  return refuse_loss(salvage, *rebuilt, damage).map([&] { return std::move(*rebuilt); });
 }
 
 StoreResult<void> RepairingStore::refuse_loss(const Salvage& salvage,
@@ -175,7 +291,7 @@ StoreResult<void> RepairingStore::refuse_loss(const Salvage& salvage,
   // A temporary error of the device must not make the member give up its vote, because the same
   // error may strike several members at once.
   const bool has_failed = salvage.failed_reads() > 0 || damage.kind == StoreError::Kind::kIo;
-  if (rebuilt.keeps_state ? salvage.failed_reads() > kFailedReadsMax : has_failed) {
+  if (rebuilt.keeps_state ? salvage.failed_reads() > kBadPlacesMax : has_failed) {
     return not_rebuilt({StoreError::Kind::kIo, "", damage.error_number, damage.cause},
                        damage.text,
                        "the device refuses to read the files");

@@ -1,11 +1,13 @@
 #pragma once
 
 // The store of a member: a durable store that keeps the member's state when it is closed, and can
-// rebuild itself at its opening if it is damaged (docs/internals/storage.md, Repair).
+// repair itself at its opening if it is damaged (docs/internals/storage.md, Repair).
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <vector>
@@ -22,10 +24,13 @@ class Salvage;
 struct RepairOptions {
   // If false, open() fails on a damaged store.
   bool rebuilds = false;
-  // open() fails if it meets damage after this many findings within a day.
+  // After this many findings within a day, open() makes no whole copy.  After eight times as many,
+  // it repairs no table either.
   std::size_t findings_max = 2;
   // The number of members, for a store that has no list of them.  0 if it is unknown.
   std::size_t members = 0;
+  // Returns the free space on the store's disk.  If empty, a whole copy is simply tried.
+  std::function<std::uint64_t()> free_bytes{};
 };
 
 class RepairingStore final : public ReplicaStore {
@@ -37,6 +42,13 @@ class RepairingStore final : public ReplicaStore {
     // True if this process has found the damage, and false if an earlier one has.
     bool is_new = false;
     std::optional<Rebuilt> rebuilt{};
+  };
+
+  struct Progress {
+    // When open() has learned of the damage, in Unix milliseconds.
+    std::uint64_t found_ms = 0;
+    unsigned percent = 0;
+    std::string finding;
   };
 
   // `files` must outlive the store.
@@ -77,16 +89,23 @@ class RepairingStore final : public ReplicaStore {
   // True from a rebuild until nothing is left to fetch or to recover.  Any thread may call it.
   bool is_repairing() const { return is_repairing_; }
 
+  // Has a value while open() checks or repairs a damaged store.  Any thread may call it.
+  std::optional<Progress> progress() const;
+
   // See LevelDbStore::check_state().
   void check_state() const;
 
  private:
   StoreResult<Restored> open_store();
-  StoreResult<Restored> open_or_rebuild();
-  StoreResult<void> refuse_failing_device(StoreError::Cause cause = StoreError::Cause::kNone) const;
-  StoreResult<void> rebuild_store(const StoreError& damage);
-  StoreResult<Rebuilt> salvage_and_copy(const StoreError& damage);
-  StoreResult<Rebuilt> copy(const Salvage& salvage, const std::string& to);
+  StoreResult<Restored> open_or_repair();
+  StoreResult<Restored> repair_and_open(StoreResult<Restored> opened);
+  void begin_repair(std::string finding);
+  void note_finding(const std::string& directory);
+  StoreResult<void> refuse_failing_device(std::size_t findings_max, StoreError::Cause cause) const;
+  StoreResult<bool> repair_near(const std::vector<std::string>& suspects, const StoreError& damage);
+  StoreResult<bool> repair_tables(const Salvage& salvage, const StoreError& damage);
+  StoreResult<void> repair_all(const StoreError& damage);
+  StoreResult<Rebuilt> copy(const Salvage& salvage, const StoreError& damage);
   StoreResult<void> refuse_loss(const Salvage& salvage,
                                 const Rebuilt& rebuilt,
                                 const StoreError& damage) const;
@@ -98,17 +117,25 @@ class RepairingStore final : public ReplicaStore {
 
   Files& files_;
   const std::string path_;
-  const LevelDbOptions options_;
+  LevelDbOptions options_;
   const DurableOptions durable_;
   const RepairOptions repair_;
   DurableEnv env_;
+  // The same files, with the reads counted in `bytes_read_`.
+  ReadWatchEnv counted_env_;
   Replacement replacement_;
   std::shared_ptr<LevelDbStore> store_;
   bool is_open_ = false;
   bool is_removal_due_ = false;
   Opening opening_;
   std::vector<PastFinding> findings_;
+  bool has_noted_finding_ = false;
   std::atomic<bool> is_repairing_ = false;
+  std::atomic<std::uint64_t> bytes_read_ = 0;
+  mutable std::mutex mutex_;
+  // These two are guarded by `mutex_`.
+  std::optional<Progress> progress_;
+  std::uint64_t bytes_to_read_ = 1;
 };
 
 }  // namespace holdfast::storage

@@ -50,12 +50,34 @@ StoreResult<void> Replacement::resume() {
   int error = files_.sync_directory(parent_directory(path_));
   if (error == 0 && files_.exists(new_))
     error = files_.exists(path_) ? remove_new() : rename(new_, path_);
+  if (error == 0) error = finish_swaps();
   const std::string folder = std::string("/") + kUsersFolder;
   if (error == 0 && files_.exists(path_) && files_.exists(damaged_ + folder) &&
       !files_.exists(path_ + folder)) {
     error = rename(damaged_ + folder, path_ + folder);
   }
   return result_of(error);
+}
+
+// A table is missing beside its copy only between the two renames of swap_table().
+int Replacement::finish_swaps() {
+  std::vector<std::string> names;
+  int error = files_.list(damaged_, &names);
+  for (const std::string& name : names) {
+    const auto file = parse_file_name(name);
+    const std::string table = path_ + "/" + name;
+    if (error == 0 && file && file->kind == FileKind::kTable && !files_.exists(table) &&
+        files_.exists(new_table_of(table)))
+      error = rename(new_table_of(table), table);
+  }
+  return error;
+}
+
+StoreResult<void> Replacement::swap_table(const std::string& table) {
+  int error = has_damaged() ? 0 : files_.make_directory(damaged_);
+  if (error == 0) error = files_.sync_directory(parent_directory(damaged_));
+  if (error == 0) error = rename(table, damaged_ + table.substr(table.rfind('/')));
+  return result_of(error == 0 ? rename(new_table_of(table), table) : error);
 }
 
 StoreResult<std::string> Replacement::prepare() {

@@ -1,7 +1,8 @@
 #pragma once
 
-// Replaces a store's directory, `log`, by a rebuilt one, so that a crash at any moment leaves one
-// of the two.  The copy is written into `log.new`, and the original becomes `log.damaged`.
+// Replaces a store's directory, `log`, or one of its tables by a repaired copy, so that a crash at
+// any moment leaves one of the two.  A whole copy is written into `log.new`.  The originals are
+// kept in `log.damaged`.
 
 #include <string>
 #include <utility>
@@ -16,6 +17,12 @@ inline constexpr const char* kNewEnding = ".new";
 inline constexpr const char* kDamagedEnding = ".damaged";
 // The folder of a user's state machine, inside the store's directory.
 inline constexpr const char* kUsersFolder = "state";
+
+// Returns the path at which the copy of the table at the path `table` is written.  LevelDB leaves a
+// temporary file alone if it has the number of a table in use.
+inline std::string new_table_of(const std::string& table) {
+  return table.substr(0, table.rfind('.')) + ".dbtmp";
+}
 
 class Replacement {
  public:
@@ -35,6 +42,9 @@ class Replacement {
   // Requires: the copy is complete, durable and closed.
   StoreResult<void> commit();
 
+  // Puts new_table_of(`table`) in the place of `table`.  Requires: the store is closed.
+  StoreResult<void> swap_table(const std::string& table);
+
   bool has_damaged() const { return files_.exists(damaged_); }
 
   // These two return 0 or an errno value.  Neither removes a user's files.
@@ -43,6 +53,7 @@ class Replacement {
   int remove_damaged() { return remove(damaged_); }
 
  private:
+  int finish_swaps();
   int remove(const std::string& directory);
   int rename(const std::string& from, const std::string& to);
   StoreResult<void> result_of(int error) const;

@@ -8,32 +8,41 @@
 #include "storage/files/file_checks.h"
 #include "storage/files/synced_file.h"
 #include "storage/key_format.h"
+#include "storage/learned_mark.h"
 
 namespace holdfast::storage {
 namespace {
-
-// Returns the writes of one batch of a log, or nothing if the batch is malformed.
-std::vector<KeyVersion> versions_in(std::string_view batch) {
-  constexpr std::size_t kHeaderBytes = 12;
-  if (batch.size() < kHeaderBytes) return {};
-  std::uint64_t sequence = little_endian(batch.substr(0, 8));
-  std::vector<KeyVersion> versions;
-  for (batch.remove_prefix(kHeaderBytes); !batch.empty();) {
-    const bool has_value = batch.front() != 0;
-    batch.remove_prefix(1);
-    const auto key = take_string(batch);
-    const auto value = has_value ? take_string(batch) : std::nullopt;
-    if (!key || has_value != value.has_value()) return {};
-    versions.push_back({*key, sequence++, value});
-  }
-  return versions;
-}
 
 std::string name_in(const std::string& path) {
   return path.substr(path.rfind('/') + 1);
 }
 
+StoreResult<void> check_unchanged(const VersionMerge& merge) {
+  if (merge.changed_table().empty()) return {};
+  return tl::unexpected(StoreError{
+      StoreError::Kind::kIo,
+      merge.changed_table() + ": reads differently each time (check the device, and retry)"});
+}
+
 }  // namespace
+
+// Says for ascending keys whether a damaged block may hold them.
+class Salvage::HiddenKeys {
+ public:
+  // `ranges` must be sorted by their first keys, and outlive this object.
+  explicit HiddenKeys(const std::vector<KeyRange>& ranges) : ranges_(ranges) {}
+
+  bool contains(const std::string& key) {
+    for (; passed_ < ranges_.size() && ranges_[passed_].first <= key; ++passed_)
+      upto_ = std::max(upto_, ranges_[passed_].last);
+    return key <= upto_;
+  }
+
+ private:
+  const std::vector<KeyRange>& ranges_;
+  std::size_t passed_ = 0;
+  std::string upto_;
+};
 
 class Salvage::Records final : public SurvivorRecords {
  public:
@@ -46,11 +55,7 @@ class Salvage::Records final : public SurvivorRecords {
   StoreResult<std::optional<Action>> next() override {
     while (!ahead_ && (taken_ < record_.actions.size() || read_record()))
       take(record_.actions[taken_++]);
-    if (!merge_.changed_table().empty()) {
-      return tl::unexpected(StoreError{
-          StoreError::Kind::kIo,
-          merge_.changed_table() + ": reads differently each time (check the device, and retry)"});
-    }
+    if (auto same = check_unchanged(merge_); !same) return tl::unexpected(same.error());
     if (state_ != nullptr && known_taken_ < state_->unlearned.size() &&
         (!ahead_ || state_->unlearned[known_taken_].position < ahead_->position)) {
       return state_->unlearned[known_taken_++];
@@ -59,13 +64,6 @@ class Salvage::Records final : public SurvivorRecords {
   }
 
  private:
-  bool is_hidden(const std::string& key) {
-    const std::vector<KeyRange>& hidden = salvage_.hidden_;
-    for (; passed_ranges_ < hidden.size() && hidden[passed_ranges_].first <= key; ++passed_ranges_)
-      hidden_upto_ = std::max(hidden_upto_, hidden[passed_ranges_].last);
-    return key <= hidden_upto_;
-  }
-
   // Reads the next record that has positions.  Returns false at the end.
   bool read_record() {
     RecordCheck check(salvage_.path_, codec_);
@@ -77,7 +75,7 @@ class Salvage::Records final : public SurvivorRecords {
         continue;
       }
       learned_below_ = salvage_.spans_.mark_beside(version.sequence);
-      if (is_hidden(merge_.key())) return true;
+      if (hidden_.contains(merge_.key())) return true;
       // A mark (learned_mark.h) may cover truncated votes that were never chosen.  Only the lowest
       // record can still hold such votes, and only if it is a run of several entries.  So
       // `firm_mark_` is not applied to that record, unless the member's state is known.
@@ -117,27 +115,53 @@ class Salvage::Records final : public SurvivorRecords {
   Position learned_below_;
   Position from_;
   std::optional<Action> ahead_;
-  std::size_t passed_ranges_ = 0;
-  std::string hidden_upto_;
+  HiddenKeys hidden_{salvage_.hidden_};
   bool has_lower_record_ = false;
 };
 
 StoreResult<std::unique_ptr<Salvage>> Salvage::open(leveldb::Env& env, const std::string& path) {
   std::unique_ptr<Salvage> salvage(new Salvage(env, path));
-  return salvage->survey().map([&] { return std::move(salvage); });
+  return salvage->survey(nullptr).map([&] { return std::move(salvage); });
+}
+
+StoreResult<std::unique_ptr<Salvage>> Salvage::open_near(leveldb::Env& env,
+                                                         const std::string& path,
+                                                         const std::vector<std::string>& suspects) {
+  std::unique_ptr<Salvage> salvage(new Salvage(env, path));
+  return salvage->survey(&suspects).map([&] { return std::move(salvage); });
+}
+
+StoreResult<std::vector<std::string>> Salvage::doubtful_keys() const {
+  std::vector<std::string> keys;
+  Codec codec;
+  StoredRecord record;
+  HiddenKeys hidden(hidden_);
+  VersionMerge merge(env_, tables_, logs_);
+  while (merge.advance()) {
+    const auto& [sequence, value] = merge.version();
+    if (!value || !position_of(merge.key()) || !hidden.contains(merge.key())) continue;
+    // The positions of a run agree in their flags, so the last one speaks for all.
+    const bool is_chosen =
+        RecordCheck(path_, codec).decode(merge.key(), *value, {.has_payloads = false}, record) &&
+        !record.actions.empty() &&
+        is_learned(record.actions.back(), record.mark, spans_.mark_beside(sequence));
+    if (!is_chosen) keys.push_back(merge.key());
+  }
+  return check_unchanged(merge).map([&] { return std::move(keys); });
 }
 
 std::unique_ptr<SurvivorRecords> Salvage::records() const {
   return std::make_unique<Records>(*this);
 }
 
-StoreResult<void> Salvage::survey() {
+StoreResult<void> Salvage::survey(const std::vector<std::string>* suspects) {
   std::vector<std::string> names;
   const leveldb::Status listed = twice([&] { return env_.GetChildren(path_, &names); });
   if (!listed.ok()) return tl::unexpected(store_error(listed, path_, "listing the files"));
   auto state = read_state(env_, path_);
   if (!state) return tl::unexpected(state.error());
   state_file_ = std::move(*state);
+  if (suspects != nullptr && !state_file_) return {};
   const std::optional<Manifest> in_use = state_file_ ? state_file_->files : read_manifest();
   std::set<std::uint64_t> logs;
   std::ranges::sort(names);
@@ -149,7 +173,8 @@ StoreResult<void> Salvage::survey() {
   }
   if (in_use) {
     for (const auto& [number, size] : in_use->tables)
-      survey_table(number, size, in_use->keys.at(number));
+      if (suspects == nullptr) survey_table(number, size, in_use->keys.at(number));
+    if (suspects != nullptr) survey_near(*in_use, *suspects);
     logs.insert(in_use->oldest_log);
   }
   survey_logs({logs.begin(), logs.end()}, in_use ? in_use->oldest_log : 0);
@@ -158,6 +183,27 @@ StoreResult<void> Salvage::survey() {
   std::ranges::stable_sort(tables_, {}, &SurveyedTable::first);
   std::ranges::stable_sort(hidden_, {}, &KeyRange::first);
   return {};
+}
+
+void Salvage::survey_near(const Manifest& in_use, const std::vector<std::string>& suspects) {
+  std::set<std::uint64_t> seen;
+  const auto visit = [&](std::uint64_t number) {
+    if (in_use.tables.contains(number) && seen.insert(number).second)
+      survey_table(number, in_use.tables.at(number), in_use.keys.at(number));
+  };
+  for (const auto& [number, size] : in_use.tables) {
+    std::uint64_t found = 0;
+    if (!env_.GetFileSize(table_file(env_, path_, number), &found).ok() || found != size)
+      visit(number);
+  }
+  for (const std::string& name : suspects)
+    if (const auto file = parse_file_name(name); file && hidden_.empty()) visit(file->number);
+  // A table that is visited here may be damaged too, and then adds to `hidden_`.
+  for (std::size_t next = 0; next < hidden_.size();) {
+    const KeyRange range = hidden_[next++];
+    for (const auto& [number, keys] : in_use.keys)
+      if (keys.first <= range.last && range.first <= keys.last) visit(number);
+  }
 }
 
 void Salvage::take_state() {
@@ -169,7 +215,8 @@ void Salvage::take_state() {
   if (begin_.position > Position{0}) end_ = std::max(end_, {begin_.position.previous()});
   // The state says which positions are learned.  So if the write-ahead logs are intact, it serves
   // as a mark (learned_mark.h) that covers every position.
-  if (check_logs(env_, path_, *state_file_)) firm_mark_ = Position::max();
+  has_whole_logs_ = check_logs(env_, path_, *state_file_).has_value();
+  if (has_whole_logs_) firm_mark_ = Position::max();
 }
 
 // Returns nullopt if the MANIFEST may have lost an edit that matters.  Such a loss can be detected:
@@ -209,9 +256,11 @@ void Salvage::survey_table(std::uint64_t number,
   }
   const TableScan::Damage& damage = scan.damage();
   if (damage.any()) damaged_files_.push_back(name_in(table.name));
-  failed_reads_ += damage.failed_reads;
+  failed_reads_ += damage.unreadable.count() + (damage.has_unreadable_index ? 1 : 0);
+  table_bytes_ += table.size;
   hidden_.insert(hidden_.end(), damage.hidden.begin(), damage.hidden.end());
   table.damaged_blocks = damage.blocks;
+  if (damage.any()) damaged_tables_.push_back(table);
   if (table.versions > 0) tables_.push_back(std::move(table));
 }
 
@@ -253,11 +302,14 @@ bool Salvage::read_log(std::uint64_t number, const BatchReader::OnBatch& on_batc
     on_batch(batch, follows_damage);
   });
   std::string block;
+  BadPlaces unreadable;
   for (std::uint64_t at = 0; file != nullptr && at < size; at += kLogBlockBytes) {
-    if (!twice([&] { return read_piece(*file, at, kLogBlockBytes, block); }).ok()) ++failed_reads_;
+    if (!twice([&] { return read_piece(*file, at, kLogBlockBytes, block); }).ok())
+      unreadable.add(at, kLogBlockBytes);
     block.resize(kLogBlockBytes);
     reader.add(block);
   }
+  failed_reads_ += unreadable.count();
   LogScan scan;
   if (is_whole && scan_log_file(env_, name, scan).ok() && scan.damage)
     is_whole = scan.damage->may_be_unfinished();
@@ -275,12 +327,9 @@ Position Salvage::survey_version(const KeyVersion& version) {
              .decode(version.key, *version.value, {.has_payloads = false}, record_)) {
       return mark;
     }
-    if (record_.has_positions()) mark = record_.mark.learned_below;
-    if (const auto* const note = std::get_if<StoreNote>(&record_.other)) mark = note->learned_below;
-    if (const auto* const summary = std::get_if<StoreSummary>(&record_.other)) {
-      mark = summary->learned_below;
+    mark = record_.learned_below();
+    if (const auto* const summary = std::get_if<StoreSummary>(&record_.other))
       begin_ = std::max(begin_, summary->begin);
-    }
     auto* const metadata = std::get_if<Metadata>(&record_.other);
     if (metadata == nullptr) {
       end_ = std::max(end_, {record_.positions.last});

@@ -29,6 +29,13 @@ class Salvage {
   // read.  `env` must outlive the result.
   static StoreResult<std::unique_ptr<Salvage>> open(leveldb::Env& env, const std::string& path);
 
+  // Like open(), but reads only what a repair in place needs: the logs, the first damaged table
+  // among `suspects`, the tables of a wrong size, and those that share keys with a damaged block.
+  // Reads nothing without a state.  records() must not be called.
+  static StoreResult<std::unique_ptr<Salvage>> open_near(leveldb::Env& env,
+                                                         const std::string& path,
+                                                         const std::vector<std::string>& suspects);
+
   // What the member knew when it stopped, or null.
   const KnownState* state() const { return state_file_ ? &state_file_->state : nullptr; }
 
@@ -44,7 +51,22 @@ class Salvage {
   // The names of the damaged files, without their directory.
   const std::vector<std::string>& damaged_files() const { return damaged_files_; }
 
-  // The number of reads that the device has refused twice.
+  const std::vector<SurveyedTable>& damaged_tables() const { return damaged_tables_; }
+
+  // The keys that damaged parts of tables may hold, sorted by the first key.
+  const std::vector<KeyRange>& hidden() const { return hidden_; }
+
+  // Returns the keys of the intact records that a damaged block may have replaced, unless their
+  // values are surely chosen.
+  StoreResult<std::vector<std::string>> doubtful_keys() const;
+
+  // True if there is a state, and the write-ahead logs have all that it says.
+  bool has_whole_logs() const { return has_whole_logs_; }
+
+  // The size of the tables that were read.
+  std::uint64_t table_bytes() const { return table_bytes_; }
+
+  // The number of places at which the device has refused to read (BadPlaces).
   std::size_t failed_reads() const { return failed_reads_; }
 
   // Reads the records from begin() on, in ascending order.  A record is `learned` only if its value
@@ -53,11 +75,14 @@ class Salvage {
   std::unique_ptr<SurvivorRecords> records() const;
 
  private:
+  class HiddenKeys;
   class Records;
 
   Salvage(leveldb::Env& env, std::string path) : env_(env), path_(std::move(path)) {}
 
-  StoreResult<void> survey();
+  // Reads all tables if `suspects` is null.
+  StoreResult<void> survey(const std::vector<std::string>* suspects);
+  void survey_near(const Manifest& in_use, const std::vector<std::string>& suspects);
   std::optional<Manifest> read_manifest();
   void survey_table(std::uint64_t number, std::optional<std::uint64_t> size, const KeyRange& keys);
   void survey_logs(const std::vector<std::uint64_t>& numbers, std::uint64_t oldest);
@@ -76,11 +101,13 @@ class Salvage {
   std::optional<Position> end_;
   std::vector<std::string> damaged_files_;
   std::size_t failed_reads_ = 0;
+  std::uint64_t table_bytes_ = 0;
+  bool has_whole_logs_ = false;
 
+  std::vector<SurveyedTable> damaged_tables_;
   std::vector<SurveyedTable> tables_;
   VersionsByKey logs_;
   SequenceSpans spans_;
-  // The keys that damaged parts of tables may hold.
   std::vector<KeyRange> hidden_;
   // The highest mark that was written before any damage in the write-ahead logs.  It stays 0 unless
   // it is known which files are in use.

@@ -74,7 +74,7 @@ bool DiskDamage::may_damage(NodeId id, const sim::Fault& fault) const {
 
 void DiskDamage::flip_bit(NodeId id, const sim::DamageSite& site) {
   HOLDFAST_REQUIRE(disk(id) != nullptr, id);
-  disk(id)->before_damage();
+  disk(id)->before_damage(site.path);
   context_.world.disk(id).file_system().damage(site, sim::FileSystem::Damage::kBit, 0);
 }
 

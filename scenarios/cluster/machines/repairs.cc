@@ -36,6 +36,10 @@ Repairs::Store Repairs::on_store_opened(NodeId id, Store reported) {
   using Setting = properties::RepairCheck::Setting;
   if (reported == Store::kRebuilt)
     repair.check.on_rebuilt(is_set_to_rebuild(id) ? Setting::kRebuild : Setting::kStop);
+  const sim::DiskFaultCounts& faults = context_.world.disk(id).faults();
+  if (disk->is_damaged() || damage_.may_have_rotted(id) ||
+      faults.of(sim::DiskFault::kReadError) + faults.of(sim::DiskFault::kOpenError) > 0)
+    context_.machines.durable(id).allow_lost();
   if (!disk->on_opened()) return Store::kAsItWas;
   HOLDFAST_CHECK(!disk->is_damaged() && !disk->may_find_damage(), id);
   repair.store = Store::kRebuilt;
@@ -49,6 +53,11 @@ Repairs::State Repairs::on_start(NodeId id) {
   properties::JudgeSet& judges = context_.judges;
   if (!disk->has_users_file()) repair.check.on_users_files_lost();
   if (!context_.excuse.is_given()) repair.check.report(judges, id);
+  const Node* const node = context_.machines.node(id);
+  if (node != nullptr && disk->was_ever_damaged() && judges.durability() != nullptr) {
+    for (const Interval& lost : node->image().lost().list())
+      judges.durability()->on_destroyed(lost);
+  }
   if (std::exchange(repair.store, Store::kAsItWas) == Store::kAsItWas) return State::kKept;
   context_.world.at(context_.world.now(), [this, id] { rescues_.salvage(id); });
   if (!context_.machines.durable(id).take_loss_of_state()) return State::kKept;

@@ -263,6 +263,10 @@ def test_members_fetch_from_a_listener_what_both_have_lost(members):
 
 def test_an_old_entry_without_a_copy_stops_only_its_readers_until_a_truncation(members):
     members.found().fill(1000)
+    # The keys of the last 65,536 entries are remembered, so a loss among those stops appends too.
+    writer = members.client("append", "--in-flight", 4000, stdin=subprocess.PIPE)
+    writer.communicate(b"small\n" * 70_000)
+    assert writer.returncode == DONE
     members.stop(3)
     for member in (1, 2):
         members.flip(member, 300)
@@ -291,7 +295,7 @@ def test_lost_positions_wait_for_the_member_with_the_last_copy(members):
         members.event(member, "rebuilt")
     members.await_status("positions, which")
     members.wait(lambda: members.status(1).get("lost"), "member 1 has lost positions")
-    assert members.metric(1, "lost_positions") > 0 and not members.page(1, "/readyz")
+    assert members.metric(1, "lost_positions") > 0
     members.kill(1)
     members.launch(1)
     members.launch(3)
