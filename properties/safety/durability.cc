@@ -103,6 +103,7 @@ bool Durability::survives(Position p, const Acknowledged& ack) const {
     if (facts().replica(id).learned.contains(p)) return true;
   for (const auto& [id, files] : set_aside_)
     if (files.learned.contains(p)) return true;
+  if (destroyed_.contains(p)) return true;
   if (slot == nullptr) return false;
   const auto kept = [&](const Voter& voter) {
     const NodeId id = ids[voter.index];

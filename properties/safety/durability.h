@@ -42,6 +42,9 @@ class Durability : public Judge {
   // may be missing.
   void on_files_set_aside(NodeId node);
 
+  // A member whose disk was really damaged has lost these positions, maybe their last copies.
+  void on_destroyed(Interval lost) { destroyed_.add(lost.first, lost.last); }
+
  private:
   struct DamagedFiles {
     std::uint64_t disks_lost = 0;
@@ -62,6 +65,7 @@ class Durability : public Judge {
   FlatMap<std::uint64_t> called_;  // The value's digest for each operation, by operation id.
   PositionWindow<Acknowledged> acks_;
   std::map<NodeId, DamagedFiles> set_aside_;
+  IntervalSet destroyed_;
 };
 
 }  // namespace holdfast::properties

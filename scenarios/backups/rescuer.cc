@@ -128,7 +128,8 @@ void Rescuer::add_damaged(NodeId machine,
                           const std::string& directory) {
   ReadDirectory read(files, directory);
   if (!read.copy.exists(directory)) return;
-  if (!read.survivor && read.seen.metadata && exit_code(read.seen) == 0)
+  if (!read.survivor && read.seen.metadata && read.seen.metadata->cluster != 0 &&
+      exit_code(read.seen) == 0)
     unreadable_ =
         "`holdfast check` passes " + disk_text(machine) + ": " + read.survivor.error().text;
   // An operator needs --damaged only if the plain command refuses, so both must be right.  The

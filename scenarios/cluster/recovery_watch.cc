@@ -299,6 +299,10 @@ bool RecoveryWatch::can_be_fed(NodeId listener) const {
   // Without connections, only the listener's own growing timeout ends its call of such a machine.
   if (context_.options.clients.on == 0 && !(running_ - linked_to(listener, running_)).empty())
     return false;
+  // Nor does it notice a lost frame sooner, which a real connection never has.
+  const sim::NetworkOptions& network = context_.world.options().network;
+  if (context_.options.clients.on == 0 && has_noise() && network.loss_ppm + network.corrupt_ppm > 0)
+    return false;
   if (!node(listener).listener().upstreams().empty())
     return beyond.empty() &&
            running_.size() == static_cast<int>(context_.machines.members().size());
@@ -443,8 +447,11 @@ Duration RecoveryWatch::bound_of(Ailment ailment, NodeId id, Position goal) cons
   });
   least = std::max(least, begin);
   const auto positions = static_cast<std::int64_t>(std::max(most, least).value - least.value);
-  // A link with a short queue drops the rest of a burst, which then waits for a repeat.
-  const Duration dropped = o.resend_max * 2 / network.queue_frames;
+  // A link with a short queue drops the rest of a burst, which then waits for a repeat.  So does a
+  // member that may hold few unwritten bytes.
+  const auto unwritten = static_cast<std::int64_t>(1 + o.unwritten_bytes_max / 512);
+  const Duration dropped =
+      o.resend_max * 2 / std::min<std::int64_t>(network.queue_frames, unwritten);
   const Duration work = (trip + o.fetch_pause + dropped) * positions + time_for_bytes_left() * 4;
   const Duration silence = o.election_timeout * 2 + o.heartbeat_interval * 2;
   const Duration election = silence * 4 + retry * 2 + trip * 24 + work;

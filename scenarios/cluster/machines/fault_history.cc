@@ -34,6 +34,8 @@ bool degrades(sim::FaultKind kind) {
 // Returns the longest time by which a fault that begins at `now` delays a frame or a step.
 Duration FaultHistory::note_delay(const sim::Fault& fault, Instant now) {
   if (fault.kind == sim::FaultKind::kSlow) return Duration::nanoseconds(fault.arg);
+  // A job that has begun on a slow disk keeps its duration when the fault ends.
+  if (fault.kind == sim::FaultKind::kDiskSlow) return disk_job_ * fault.arg;
   if (fault.kind != sim::FaultKind::kClog) return {};
   if (now > clogs_.until) clogs_ = {now, now, 0};
   clogs_.until = std::max(clogs_.until, now + fault.duration);

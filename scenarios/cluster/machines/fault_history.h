@@ -7,12 +7,15 @@
 #include <vector>
 
 #include "sim/observer.h"
+#include "sim/plan/options.h"
 
 namespace holdfast::scenarios {
 
 class FaultHistory {
  public:
-  explicit FaultHistory(int machines) : machines_(static_cast<std::size_t>(machines)) {}
+  explicit FaultHistory(const sim::WorldOptions& world)
+      : machines_(static_cast<std::size_t>(world.nodes)),
+        disk_job_(world.disk.commit.base + world.disk.commit.spread) {}
 
   void on_fault(const sim::FaultNote& note);
   void on_life(const sim::LifeNote& note);
@@ -61,6 +64,7 @@ class FaultHistory {
 
   Clogs clogs_;
   std::vector<Machine> machines_;
+  const Duration disk_job_;
   sim::NodeSet healed_;
 };
 
