@@ -191,6 +191,8 @@ bool Route::begin_search(Instant now) {
 
 void Route::check_state() const {
   HOLDFAST_CHECK(target_ < options_.members.size(), target_, options_.members.size());
+  HOLDFAST_CHECK(connect_time_ <= std::max(options_.connect_deadline, options_.silence),
+                 connect_time_);
   HOLDFAST_CHECK(connect_time_ >= options_.connect_deadline, connect_time_);
   HOLDFAST_CHECK(!has_searched_ || failing_since_.has_value());
 }

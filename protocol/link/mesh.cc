@@ -139,6 +139,7 @@ class Mesh::Link {
     HOLDFAST_CHECK(again_.is_set() == (connection_ == nullptr), to_.id);
     HOLDFAST_CHECK(late_.is_set() == (connection_ != nullptr && !up_), to_.id);
     HOLDFAST_CHECK(minute_.is_set() == (lines_ > 0), to_.id, lines_);
+    HOLDFAST_CHECK(pause_ <= mesh_.options_.reconnect_max, to_.id, pause_);
     if (!up_) return;
     HOLDFAST_CHECK(waiting_.empty() && complained_.empty() && pacer_->is_measuring(), to_.id);
     HOLDFAST_CHECK(pause_ == mesh_.options_.reconnect_min, to_.id, pause_);

@@ -48,8 +48,10 @@ std::optional<BarrierReply> MemberBarrier::ask_one(const std::string& address, I
   });
   non_voter_channel_.say(line, BarrierRequest{});
   const Instant now = w_.scheduler.now();
+  // A silent member must leave time for another one.
   const Duration patience =
-      std::max(w_.options.chosen_interval * kIntervalsSilent, (deadline - now) / kParts);
+      std::min(std::max(w_.options.chosen_interval * kIntervalsSilent, (deadline - now) / kParts),
+               std::max((deadline - now) / 2, w_.options.election_timeout));
   const Instant until = std::min(deadline, now + patience);
   const auto is_over = [&] {
     const auto found = asked_.find(line);

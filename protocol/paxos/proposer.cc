@@ -541,6 +541,15 @@ void Proposer::fetch(const FetchRequest& request,
     return enough || heard.size() >= expected ||
            (is_for_gaps && w_.replica.image().missing(request.from, request.to, 1).empty());
   };
+  // The deadline may have grown long during an outage.  So a fetch for gaps is repeated meanwhile,
+  // also to the members that had nothing, unless its answer may be under way.
+  const Links links(w_);
+  while (is_for_gaps && w_.scheduler.now() + w_.options.resend_max * 2 < deadline) {
+    if (answered.await_until(w_.scheduler.now() + w_.options.resend_max, is_over)) return;
+    if (links.any_moves()) continue;
+    heard.clear();
+    w_.peers.broadcast(open.id(), request, wanted);
+  }
   if (answered.await_until(deadline, is_over)) return;
   for (const NodeId id : std::vector(w_.members.now().members)) {
     const auto has_answered = [&] { return is_over() || std::ranges::count(heard, id) != 0; };
