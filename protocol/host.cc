@@ -8,7 +8,9 @@ Host::Host(Node& node, Files& files, std::string folder, Make make, Watcher* wat
     : node_(node),
       files_(node.scheduler(), node.ports().disk, files, std::move(folder)),
       make_(std::move(make)),
-      watcher_(watcher) {}
+      watcher_(watcher) {
+  node.lost_entries().forbid_passing();
+}
 
 Host::~Host() {
   node_.scheduler().shut_down();

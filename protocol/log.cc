@@ -49,12 +49,6 @@ bool lacks_gaps(const Proposer::Wiring& w) {
          image.begin().position >= RestoreGaps::kSlotMin;
 }
 
-std::optional<Position> last_learned_slot(const LogImage& image) {
-  const Position missing = image.first_missing(Position{});
-  if (missing <= image.begin().position) return std::nullopt;
-  return missing.previous();
-}
-
 // The store numbers the log densely, in *slots*, while callers see positions, which have gaps after
 // a restore (restore_gaps.h).  These functions turn the slots in a result into positions.
 
@@ -79,6 +73,17 @@ WriteResult in_positions(const Members& members, WriteResult result) {
 
 }  // namespace
 
+Position Log::Reader::first_lacked() const {
+  const LogImage& image = w_.replica.image();
+  return passes_lost_ ? image.first_needed() : image.first_missing(Position{});
+}
+
+std::optional<Position> Log::Reader::last_learned_slot() const {
+  const Position lacked = first_lacked();
+  if (lacked <= w_.replica.image().begin().position) return std::nullopt;
+  return lacked.previous();
+}
+
 Position Log::Reader::beginning() const {
   return lacks_gaps(w_) ? Position{} : gaps().position_of(w_.replica.image().begin().position);
 }
@@ -89,7 +94,7 @@ std::optional<Position> Log::Reader::ending() const {
 
 std::optional<Position> Log::Reader::learned() const {
   if (lacks_gaps(w_)) return std::nullopt;
-  return in_positions(w_.members, last_learned_slot(w_.replica.image()));
+  return in_positions(w_.members, last_learned_slot());
 }
 
 std::optional<ReadError> Log::Reader::refuse(Position from, Position to) const {
@@ -166,7 +171,12 @@ ReadResult<Log::Reader::Page> Log::Reader::read_positions(Position from,
     const Kind kind = from == gap->first ? Kind::kTruncated : Kind::kBadRange;
     return tl::unexpected(ReadError{kind, to, gap});
   }
-  auto page = do_read(gaps().slot_of(from), gaps().slot_of(to), bytes_max);
+  const Position first = gaps().slot_of(from);
+  Position last = gaps().slot_of(to);
+  if (const Position missing = w_.replica.image().first_missing(first);
+      passes_lost_ && missing > first && w_.replica.image().is_passed(missing))
+    last = std::min(last, missing.previous());
+  auto page = do_read(first, last, bytes_max);
   if (!page) return in_positions(w_.members, page.error());
   const RestoreGaps& left_out = gaps();
   for (Entry& entry : page->entries)
@@ -202,7 +212,6 @@ ReadResult<Log::Reader::Page> Log::Reader::read_page(Position from,
 // Learns every position up to `to` without running a ballot.  A position that no answering member
 // has learned is left for a coordinator to decide.
 std::optional<ReadError> Log::Reader::learn_to(Position to, Instant deadline, Unlearned unlearned) {
-  const LogImage& image = w_.replica.image();
   bool followed = false;
   const StackNote note(w_.scheduler, "learn", [&](StateHash& hash) {
     hash.add(to);
@@ -213,20 +222,21 @@ std::optional<ReadError> Log::Reader::learn_to(Position to, Instant deadline, Un
   const auto wait_for = [&](std::string_view site, Duration pause) {
     const Instant until = std::min(deadline, w_.scheduler.now() + pause);
     const NotedWait wait(w_.scheduler, site);
-    maybe(w_.replica.progress().await_until(until,
-                                            [&] { return image.first_missing(Position{}) > to; }));
+    maybe(w_.replica.progress().await_until(until, [&] { return first_lacked() > to; }));
   };
   // The missing entries are usually in transit, so the reader waits before it fetches them.
   wait_for("on its way", w_.options.fetch_delay);
-  while (image.first_missing(Position{}) <= to) {
+  while (first_lacked() <= to) {
     // The reader only waits, and fetches nothing itself, if the entries arrive anyway: a background
     // fiber fetches the positions known to be chosen, and a machine without a vote copies the log
     // continuously.
     const ChosenUpto& chosen = w_.peers.chosen();
     followed = (chosen.ballot != Ballot{} && to <= chosen.upto) || !w_.replica.has_membership();
-    if (!followed && catchup_.complete(to, CatchUp::Means::kFetch, {deadline, nullptr})) break;
+    if (!followed && catchup_.complete(to, CatchUp::Means::kFetch, {deadline, nullptr}) &&
+        first_lacked() > to)
+      break;
     if (w_.scheduler.now() >= deadline) {
-      return ReadError{ReadError::Kind::kNotCaughtUp, image.first_missing(Position{})};
+      return ReadError{ReadError::Kind::kNotCaughtUp, first_lacked()};
     }
     if (!followed && unlearned == Unlearned::kClosed) {
       w_.ports.tracer.reach(Point::kBarrierCloses);
@@ -249,7 +259,7 @@ ReadResult<void> Log::Reader::await(Position to, Duration patience) {
   // during the wait.  `to` may then turn out to have a higher slot.
   while (!gaps().around_start(to)) {
     const Position slot = gaps().slot_of(to);
-    if (w_.replica.image().first_missing(Position{}) > slot) return {};
+    if (first_lacked() > slot) return {};
     w_.ports.tracer.reach(Point::kAwaitWaits);
     if (const auto error = learn_to(slot, deadline, Unlearned::kWaitedFor))
       return in_positions(w_.members, *error);
@@ -260,7 +270,7 @@ ReadResult<void> Log::Reader::await(Position to, Duration patience) {
 ReadResult<std::optional<Position>> Log::Reader::barrier_by_member(Instant deadline) {
   const auto reply = listener_rounds_.run(deadline, [&] { return member_barrier_.ask(deadline); });
   if (!reply) {
-    const Position missing = w_.replica.image().first_missing(Position{});
+    const Position missing = first_lacked();
     return tl::unexpected(ReadError{ReadError::Kind::kNoQuorum, missing});
   }
   if (!reply->upto) return std::optional<Position>();
@@ -273,7 +283,7 @@ ReadResult<std::optional<Position>> Log::Reader::barrier_by_member(Instant deadl
 
 ReadResult<std::optional<Position>> Log::Reader::do_barrier(Duration patience) {
   const LogImage& image = w_.replica.image();
-  const Position begin = image.first_missing(Position{});
+  const Position begin = first_lacked();
   const Instant deadline = w_.scheduler.now() + patience;
   if (image.metadata().status != Status::kVoting) {
     if (!w_.replica.has_membership()) return barrier_by_member(deadline);
@@ -295,7 +305,7 @@ ReadResult<std::optional<Position>> Log::Reader::do_barrier(Duration patience) {
   // The end 0 may mean that the log is empty.  Position 0 never holds a client's entry, so the
   // barrier does not wait for it, and returns no position.
   if (end == Position{} && image.missing(Position{})) return std::optional<Position>();
-  if (image.first_missing(Position{}) <= end) {
+  if (first_lacked() <= end) {
     w_.ports.tracer.reach(Point::kBarrierWaits);
     if (const auto error = learn_to(end, deadline, Unlearned::kClosed)) {
       w_.ports.tracer.reach(Point::kBarrierFails);
@@ -344,7 +354,7 @@ ReadResult<std::optional<Position>> Log::Reader::do_catchup(Duration patience) {
     return tl::unexpected(ReadError{Kind::kNotVoting, image.begin().position});
   }
   const Instant deadline = w_.scheduler.now() + patience;
-  const Position begin = image.first_missing(Position{});
+  const Position begin = first_lacked();
   const StackNote note(w_.scheduler, "catch-up", [&](StateHash& hash) {
     hash.add(begin);
     hash.add(deadline);
@@ -355,10 +365,11 @@ ReadResult<std::optional<Position>> Log::Reader::do_catchup(Duration patience) {
   // catch-up stops there, because a write may be in flight above it, and a ballot would depose the
   // coordinator.
   const ChosenUpto& chosen = w_.peers.chosen();
-  if (chosen.ballot == Ballot{}) return last_learned_slot(image);
+  if (chosen.ballot == Ballot{}) return last_learned_slot();
   const Position upto = chosen.upto;
-  if (!catchup_.complete(upto, CatchUp::Means::kFetchFill, {deadline, nullptr})) {
-    return tl::unexpected(ReadError{Kind::kNotCaughtUp, image.first_missing(Position{})});
+  if (!catchup_.complete(upto, CatchUp::Means::kFetchFill, {deadline, nullptr}) ||
+      first_lacked() <= upto) {
+    return tl::unexpected(ReadError{Kind::kNotCaughtUp, first_lacked()});
   }
   return std::optional(upto);
 }

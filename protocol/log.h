@@ -118,6 +118,14 @@ class Log {
     // Calls barrier() and read(), and repeats them if the log is truncated meanwhile.
     ReadResult<Copy> copy(Duration patience);
 
+    // Returns a reader for which positions that the member passes over (LogImage::pass_lost) count
+    // as learned.  Its pages end before such a position, and a read that begins at one fails.
+    Reader past_lost() const {
+      Reader reader = *this;
+      reader.passes_lost_ = true;
+      return reader;
+    }
+
    private:
     friend class Log;
 
@@ -144,6 +152,8 @@ class Log {
     ReadResult<std::optional<Position>> do_catchup(Duration patience);
     ReadResult<std::optional<Position>> do_barrier(Duration patience);
 
+    Position first_lacked() const;
+    std::optional<Position> last_learned_slot() const;
     std::optional<ReadError> refuse(Position from, Position to) const;
     std::optional<ReadError> learn_to(Position to, Instant deadline, Unlearned unlearned);
     std::optional<ReadError> await_begin(Instant deadline);
@@ -157,6 +167,7 @@ class Log {
     BarrierRounds& quorum_rounds_;
     BarrierRounds& listener_rounds_;
     const Calls& calls_;
+    bool passes_lost_ = false;
   };
 
   // The exclusive right to append.  Only one writer is valid at a time in the whole cluster:

@@ -65,6 +65,7 @@ Node::Node(NodeOptions options,
       feeds_(wiring_, non_voter_channel_, coordinator_, listener_, freshness_),
       list_search_(non_voter_channel_, options_.election_timeout),
       standing_query_(scheduler_, non_voter_channel_),
+      lost_entries_(wiring_, non_voter_channel_, feeds_, proposer_, catchup_),
       changer_(wiring_, non_voter_channel_, coordinator_, elector_),
       recovery_(wiring_, {proposer_, catchup_, coordinator_, witness_, *this}),
       member_barrier_(wiring_, non_voter_channel_),
@@ -125,6 +126,7 @@ void Node::become_ready() {
   scheduler_.spawn([this] { recovery_.run(); });
   find_own_id();
   if (callbacks_.ready) callbacks_.ready();
+  lost_entries_.wake();
 }
 
 void Node::on_frame(const Frame& frame) {
@@ -209,6 +211,7 @@ void Node::on_line_end(ConnectionId line, std::string_view why) {
   feeds_.on_line_end(line);
   listener_.on_line_end(line, why);
   member_barrier_.on_line_end(line);
+  lost_entries_.on_line_end(line);
   changer_.newcomers().on_line_end(line, why);
   end_step();
 }
@@ -362,6 +365,7 @@ void Node::dispatch(Envelope& envelope, const Frame& frame) {
 }
 
 void Node::dispatch(ConnectionId line, LineMessage& message) {
+  if (lost_entries_.on_message(line, message)) return;
   replica_.hear_founders(message.founders);
   // A listener (a machine without a vote) may be left over from an earlier log with the same
   // cluster id, so it is not trusted.  Its statement of how far the log is chosen would make the
@@ -375,7 +379,10 @@ void Node::dispatch(ConnectionId line, LineMessage& message) {
   }
   std::visit(
       Overloaded{
-          [&](FeedRequest& request) { feeds_.on_request(line, message.version, request); },
+          [&](FeedRequest& request) {
+            feeds_.on_request(line, message.version, request);
+            lost_entries_.wake();
+          },
           [&](FeedReply& reply) {
             list_search_.end(line);
             listener_.on_reply(line, reply);
@@ -433,7 +440,7 @@ void Node::reply_to_barrier(ConnectionId line) {
   barriers_.add(1);
   scheduler_.spawn_counted(&barriers_, [this, line] {
     const StackNote note(scheduler_, "say the end", [&](StateHash& hash) { hash.add(line); });
-    const auto upto = log_.reader().barrier(options_.recovery_deadline);
+    const auto upto = log_.reader().past_lost().barrier(options_.recovery_deadline);
     barriers_.remove(1);
     BarrierReply reply{.is_known = upto.has_value(), .upto = upto.value_or(std::nullopt)};
     if (reply.upto) reply.upto = members_.gaps().slot_of(*reply.upto);

@@ -24,6 +24,7 @@
 #include "protocol/members/feeds.h"
 #include "protocol/members/list_search.h"
 #include "protocol/members/listener.h"
+#include "protocol/members/lost_entries.h"
 #include "protocol/members/standing_query.h"
 #include "protocol/model/replica_store.h"
 #include "protocol/paxos/elector.h"
@@ -211,6 +212,9 @@ class Node final : public Process, private ReplicaListener, private StateWatch {
   // coordinator to another member if possible, and frees truncated records without delay.
   void set_unfit(bool is_unfit);
 
+  // A server allows this member to pass over lost positions, and a state machine forbids that.
+  LostEntries& lost_entries() { return lost_entries_; }
+
   // For an unfit coordinator: returns true if another member can be expected to take over soon.
   bool has_successor() const { return elector_.has_successor(); }
 
@@ -363,6 +367,7 @@ class Node final : public Process, private ReplicaListener, private StateWatch {
   Feeds feeds_;
   ListSearch list_search_;
   StandingQuery standing_query_;
+  LostEntries lost_entries_;
   Changer changer_;
   Recovery recovery_;
   MemberBarrier member_barrier_;

@@ -109,6 +109,7 @@ void CatchUp::add_state(StateHash& hash) const {
     hash.add(id);
   hash.add(answer_time_);
   hash.add(answer_bytes_);
+  if (has_waited_in_vain_) hash.add(std::string_view("without success"));
   window_.add_state(hash);
   hash.add(turns_);
 }
@@ -249,6 +250,7 @@ void Node::add_surroundings(StateHash& hash) const {
   log_.quorum_rounds_.add_state(hash);
   log_.listener_rounds_.add_state(hash);
   standing_query_.add_state(hash);
+  lost_entries_.add_state(hash);
   hash.add(barriers_.used());
   changer_.add_state(hash);
   recovery_.add_state(hash);

@@ -88,6 +88,7 @@ std::optional<Decision> Facts::apply(const Event& e) {
     case EventKind::kListening:
     case EventKind::kFeeding:
     case EventKind::kOlderCopy:
+    case EventKind::kPassedLost:
     case EventKind::kAsked:
     case EventKind::kAnswered:
     case EventKind::kNoted:

@@ -62,7 +62,7 @@ std::vector<NodeId> cut_off_among(std::span<const MemberStatus* const> members) 
 
 std::string why_unready(const MemberStatus& status, const Branch& branch) {
   if (status.repair_percent) return std::string(kRepairingName) + ": " + status.waits_for;
-  if (status.lost > 0) {
+  if (status.lost > 0 && !passes_over_lost(status)) {
     return "damage has destroyed " + std::to_string(status.lost) + " positions" +
            (status.waits_for.empty() ? ", which it fetches" : "; " + status.waits_for);
   }

@@ -205,10 +205,11 @@ std::optional<HealthSummary> summary_of_coordinators(std::span<const SeenMember>
 std::optional<HealthSummary> summary_of_refusal(const MemberStatus& status) {
   if (status.status != Status::kVoting || status.refuses_clients.empty()) return std::nullopt;
   const bool coordinates = status.role == MemberRole::kCoordinator;
-  return HealthSummary{coordinates ? Level::kRefused : Level::kAtRisk,
-                       (coordinates ? "Appends are refused: " : "Appends may fail: ") +
-                           named({status.member}) + " refuses all clients.",
-                       "It says: " + status.refuses_clients + "."};
+  return HealthSummary{
+      coordinates ? Level::kRefused : Level::kAtRisk,
+      (coordinates ? "Appends are refused: " : "Appends may fail: ") + named({status.member}) +
+          (passes_over_lost(status) ? " lacks recent entries." : " refuses all clients."),
+      "It says: " + status.refuses_clients + "."};
 }
 
 // Returns the summary for a member that refuses all clients, preferably the coordinator.

@@ -181,7 +181,7 @@ void Feeds::answer(ConnectionId line, std::uint64_t version, const FeedRequest& 
       return request.known_hash != 0 && action.position == from &&
              comparison_hash(*action.value) == request.known_hash;
     });
-  } else if (const Position own = image.first_missing(Position{});
+  } else if (const Position own = image.first_needed();
              own < from && own > reply.begin.position && age() < feed_hold(w_.options) &&
              w_.options.comparisons == Comparisons::kOn) {
     // The listener is ahead of this up-to-date machine, so it may have another log.  It gets this

@@ -70,7 +70,7 @@ class Freshness {
     Instant at;
   };
 
-  bool has(const News& news) const { return image_.first_missing(Position{}) >= news.next; }
+  bool has(const News& news) const { return image_.first_needed() >= news.next; }
 
   const LogImage& image_;
   Instant started_;

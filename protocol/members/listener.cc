@@ -371,6 +371,7 @@ void Listener::add_state(StateHash& hash) const {
 void Listener::check_state() const {
   probe_.check_state();
   window_.check_state();
+  HOLDFAST_CHECK(patience_ <= kPatienceMax, patience_);
   HOLDFAST_CHECK(next_ <= round_.size(), next_, round_.size());
   HOLDFAST_CHECK(line_ == ConnectionId{} || next_ > 0);
 }

@@ -64,6 +64,7 @@ constexpr Row kRows[] = {
     {EventKind::kListening, {{{"directory"}, {"upstream"}, {"depth"}}}},
     {EventKind::kFeeding, {{{"listeners"}, {"places"}}}},
     {EventKind::kOlderCopy, {{{"member"}, {"incarnation"}, {"promised"}, {"end"}}}},
+    {EventKind::kPassedLost, {{{"position"}}}},
     {EventKind::kAppendCalled, {{{"op"}, {"digest"}, {"client"}, {"sequence"}}}},
     {EventKind::kAppendReturned, {{{"op"}, {"outcome"}, {"position"}}}},
     {EventKind::kTruncateCalled, {{{"op"}, {"to"}}}},

@@ -155,6 +155,8 @@ inline constexpr EventWord kEventWords[] = {
   /* This member's data directory is an older copy: the member in the word "member"              \
      remembers a later state of that directory. */                                               \
   X(kOlderCopy, 37, "older_copy")                                                                \
+  /* This member passes over its lost positions below "position", which nobody supplies. */      \
+  X(kPassedLost, 38, "passed_lost")                                                              \
   /* Client operations, as the application saw them. */                                          \
   X(kAppendCalled, 40, "append_called")                                                          \
   X(kAppendReturned, 41, "append_returned")                                                      \

@@ -133,6 +133,7 @@ namespace holdfast {
   X(kScrubbed, "storage: a scrub has checked every record", true)                                 \
   X(kRunVoted, "acceptor: one decision votes for several positions", false)                       \
   X(kLostAsked, "acceptor: a promise is asked for at a position that damage has destroyed", true) \
+  X(kLostFromListener, "replica: a listener supplies an entry that damage has destroyed", true)   \
   X(kLostFetched, "replica: every position that damage has destroyed is on the disk again", true) \
   X(kBootAsked, "marks: a frame of a boot that is not checked prompts a recall", true)            \
   X(kForwardSplit, "server: a forwarded request is split into single appends", true)              \
@@ -168,6 +169,9 @@ namespace holdfast {
   X(kScrubReadsAgain, "storage: a scrub repeats a read that failed", true)                        \
   X(kCompacted, "storage: the range of deleted records is compacted", true)                       \
   X(kCompactedAgain, "storage: a compaction freed too little and is repeated", true)              \
+  X(kCrashedState, "storage: a damaged store knows its state after a crash", true)                \
+  X(kTableRepaired, "storage: a damaged table is repaired in place", true)                        \
+  X(kOlderVersionDeleted, "storage: a repair deletes what a damaged block may have hidden", true) \
   X(kRebuilt, "storage: a damaged store is rebuilt with its promises and votes", true)            \
   X(kRebuiltWithoutState, "storage: a damaged store is rebuilt without its votes", true)          \
   X(kRepairEnded, "storage: a repair ends, and the damaged files are removed", true)              \

@@ -167,7 +167,7 @@ bool CatchUp::complete(Position to, Means means, const RetryLimit& patience) {
 bool CatchUp::learn_up_to(Position to, Means means, const RetryLimit& patience) {
   const Instant deadline = patience.deadline;
   const LogImage& image = w_.replica.image();
-  const Position from = image.first_missing(Position{});
+  const Position from = image.first_needed();
   if (from > to && !w_.replica.begin_pending()) return true;
   w_.ports.tracer.record(EventKind::kCatchingUp, {from.value, to.value});
   Pace pace;
@@ -181,9 +181,9 @@ bool CatchUp::learn_up_to(Position to, Means means, const RetryLimit& patience) 
   while (true) {
     await_other_rounds(deadline);
     if (!await_begin(deadline)) return false;
-    if (image.first_missing(Position{}) > to) break;
-    const auto gaps = image.missing(
-        Position{}, means == Means::kFetch ? fetchable_upto(to) : to, window_.plan().requests);
+    if (image.first_needed() > to) break;
+    const auto gaps =
+        image.needed(means == Means::kFetch ? fetchable_upto(to) : to, window_.plan().requests);
     if (gaps.empty() || patience.over(w_.scheduler.now())) return false;
     if (w_.replica.overloaded() && !w_.replica.make_room(deadline)) return false;
     if (w_.options.mesos_compat.d8) {
@@ -201,7 +201,7 @@ bool CatchUp::learn_up_to(Position to, Means means, const RetryLimit& patience) 
                                lowered(Limit::kLongPositions, Pace::kLongPositions) ||
                            answer_bytes_ >= lowered(Limit::kLongBytes, Pace::kLongBytes);
       // A pause after the last round would only delay the caller.
-      if (is_long && image.first_missing(Position{}) > to) continue;
+      if (is_long && image.first_needed() > to) continue;
       // Only a voter whose own records end below `to` counts as missing the new appends too.  A
       // recovery ends at a fixed position, and a voter normally gets new entries as writes.
       const bool misses_new = image.metadata().status == Status::kVoting && image.voting_end() < to;
@@ -221,6 +221,7 @@ bool CatchUp::learn_up_to(Position to, Means means, const RetryLimit& patience) 
     fill_round(to, patience, fetched == Fetched::kSilence ? 1 : Links(w_).fills());
   }
   silent_.clear();
+  has_waited_in_vain_ = false;
   w_.ports.tracer.record(EventKind::kCaughtUp, {from.value, to.value});
   return true;
 }
@@ -229,7 +230,7 @@ bool CatchUp::learn_up_to(Position to, Means means, const RetryLimit& patience) 
 // chosen entries.  A fetch from a silent member holds this fiber up only for one timeout.
 void CatchUp::await_other_rounds(Instant deadline) {
   const Links links(w_);
-  const bool lacks_chosen = w_.replica.image().first_missing(Position{}) <= w_.peers.chosen().upto;
+  const bool lacks_chosen = w_.replica.image().first_needed() <= w_.peers.chosen().upto;
   if (rounds_ == 0 || !lacks_chosen || !links.all_are_paced()) return;
   while (!round_ended_.await_until(std::min(deadline, w_.scheduler.now() + links.resend_delay()),
                                    [this] { return rounds_ == 0; })) {
@@ -290,8 +291,9 @@ CatchUp::Fetched CatchUp::fetch_round(const std::vector<Interval>& gaps,
 
 // Fetches one range, or a part of it.  Until a reply brings an entry, a fetch normally waits for
 // all members, because the slowest may be the only one that has any.  With kFetchFill, a quorum of
-// replies is enough in two cases: if the range is short, because ballots for it are cheaper than
-// waiting, and if waiting for a member that is down would leave no time for the ballots.
+// replies is enough in three cases: if the range is short, because ballots for it are cheaper than
+// waiting; if waiting for a member that is down would leave no time for the ballots; and if this
+// catch-up has waited in vain before.
 CatchUp::Fetched CatchUp::fetch_range(const FetchRequest& request, Means means, Instant deadline) {
   const Interval range{request.from, request.to};
   HOLDFAST_REQUIRE(range.first <= range.last, range.first, range.last);
@@ -342,7 +344,8 @@ CatchUp::Fetched CatchUp::fetch_range(const FetchRequest& request, Means means, 
     if (kind.is_much) hash.add(std::uint64_t{1});
   });
   const Instant until = got.asked + std::max(answer_time_, timeout);
-  const bool decide = means == Means::kFetchFill && (!kind.is_long || until >= deadline);
+  const bool decide =
+      means == Means::kFetchFill && (!kind.is_long || until >= deadline || has_waited_in_vain_);
   proposer_.fetch(
       request,
       until,
@@ -360,6 +363,7 @@ CatchUp::Fetched CatchUp::fetch_range(const FetchRequest& request, Means means, 
   note_answer_time(silence ? std::nullopt : std::optional(got.answered - got.asked));
   // If the range's first position was learned in another way meanwhile, it needs no ballot.
   if (got.progressed || !w_.replica.image().missing(range.first)) return Fetched::kLearned;
+  has_waited_in_vain_ |= silence;
   return silence ? Fetched::kSilence : Fetched::kNothing;
 }
 
@@ -418,10 +422,14 @@ void CatchUp::fill_round(Position to, const RetryLimit& patience, std::size_t fi
   const StackNote note(w_.scheduler, "fill round", [](StateHash&) {});
   Scope scope(w_.scheduler);
   std::size_t fills = 0;
-  for (const Interval& gap : w_.replica.image().missing(Position{}, to, fills_max)) {
+  for (const Interval& gap : w_.replica.image().needed(to, fills_max)) {
     for (Position p = gap.first; p <= gap.last; p = p.next()) {
       if (fills++ >= fills_max) break;
-      scope.spawn([this, p, patience] { proposer_.fill(p, patience); });
+      const auto given_up = [this, p, caller = patience.given_up] {
+        return w_.replica.image().is_passed(p) || (caller && caller());
+      };
+      scope.spawn(
+          [this, p, own = RetryLimit{patience.deadline, given_up}] { proposer_.fill(p, own); });
     }
   }
   const NotedWait wait(w_.scheduler, "for ballots");
@@ -444,9 +452,8 @@ void CatchUp::follow() {
   std::optional<Instant> arriving_since;
   while (true) {
     const ChosenUpto& chosen = w_.peers.chosen();
-    const bool lacks_chosen =
-        chosen.ballot != Ballot{} && image.first_missing(Position{}) <= chosen.upto;
-    const bool behind = (lacks_chosen || !image.lost().empty()) &&
+    const bool lacks_chosen = chosen.ballot != Ballot{} && image.first_needed() <= chosen.upto;
+    const bool behind = (lacks_chosen || image.lost().last() >= image.passed_below()) &&
                         image.metadata().status != Status::kEmpty && w_.replica.has_membership();
     if (!behind || turns_ > 0) {
       arriving_since.reset();
@@ -460,7 +467,7 @@ void CatchUp::follow() {
     const Instant deadline = w_.scheduler.now() + w_.options.election_deadline;
     const RetryLimit patience{deadline, [this] { return turns_ > 0; }};
     const Position to = std::max(w_.peers.chosen().upto, image.lost().last().value_or(Position{}));
-    const Position from = image.first_missing(Position{});
+    const Position from = image.first_needed();
     const bool is_arriving = from <= to && from > fetchable_upto(to);
     if (is_arriving) {
       arriving_since = arriving_since.value_or(w_.scheduler.now());
@@ -481,12 +488,14 @@ void CatchUp::follow() {
     const StackNote note(w_.scheduler, "backoff", [&](StateHash& hash) { hash.add(to); });
     const NotedWait wait(w_.scheduler, "follows later");
     // If the entries arrive in another way, the backoff must not delay the fetch of later ones.
-    maybe(chosen_rose_.await_until(retry_at, [&] { return image.first_missing(Position{}) > to; }));
+    maybe(chosen_rose_.await_until(retry_at, [&] { return image.first_needed() > to; }));
   }
 }
 
 void CatchUp::check_state() const {
   window_.check_state();
+  HOLDFAST_CHECK(answer_time_ <= std::max(w_.options.resend_max, w_.options.recovery_deadline),
+                 answer_time_);
   // A fiber has at most one turn, and only follow() runs a round without a turn.
   HOLDFAST_CHECK(turns_ <= w_.scheduler.fibers() && rounds_ <= turns_ + 1, turns_, rounds_);
 }

@@ -89,6 +89,8 @@ class CatchUp {
   std::uint64_t fetched_bytes_ = 0;
   // The members that have not answered in this catch-up when they were asked alone.
   std::set<NodeId> silent_;
+  // True if a fetch of this catch-up has waited for a silent member, and has learned nothing.
+  bool has_waited_in_vain_ = false;
   // The number of calls of complete() in progress.
   std::size_t turns_ = 0;
   // The number of rounds of fetches in progress, and an event for the end of each.

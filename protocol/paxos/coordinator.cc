@@ -108,7 +108,7 @@ Failure Coordinator::campaign(Ballot ballot, Position& end) {
   promised_ = true;
   end = std::max(promised.end, w_.replica.image().voting_end());
   if (!w_.options.mesos_compat.d8) w_.replica.on_truncated(promised.begin);
-  if (w_.replica.image().first_missing(Position{}) <= end) tracer.reach(Point::kElectFills);
+  if (w_.replica.image().first_needed() <= end) tracer.reach(Point::kElectFills);
   // An election that can no longer be won stops running ballots for missing positions, because they
   // would only obstruct the rival candidate.
   const auto lost = [this] { return superseded_ || abandoned_ != Failure::kNone; };
@@ -131,7 +131,7 @@ Failure Coordinator::campaign(Ballot ballot, Position& end) {
 // another member may have them all and could be elected at once.
 void Coordinator::prolong_election() {
   if (!electing() || !promised_ || !Links(w_).any_moves()) return;
-  if (w_.replica.image().first_missing(Position{}) <= w_.peers.chosen().upto) return;
+  if (w_.replica.image().first_needed() <= w_.peers.chosen().upto) return;
   deadline_ = std::max(deadline_, w_.scheduler.now() + w_.options.election_deadline);
 }
 

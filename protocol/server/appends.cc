@@ -18,10 +18,15 @@ namespace {
 std::optional<Failed> refusal_of_after(const Node& node,
                                        const AppendRequest& request,
                                        bool is_key_in_use = false) {
-  if (!request.after || request.key == IdempotencyKey{}) return std::nullopt;
+  if (request.key == IdempotencyKey{}) return std::nullopt;
   const LogImage& image = node.image();
+  if (lacks_recent_keys(node) && !image.keys().find(request.key)) {
+    return Failed{.kind = ErrorKind::kNotReady,
+                  .text = "nothing written: " + std::string(kLacksKeysText)};
+  }
+  if (!request.after) return std::nullopt;
   // The refusal is temporary, because a deposed coordinator may not know the end of the log.
-  if (*request.after > image.voting_end() && *request.after > image.first_missing(Position{})) {
+  if (*request.after > image.voting_end() && *request.after > image.first_needed()) {
     return Failed{.kind = ErrorKind::kNotReady,
                   .text = "`after` is " + std::to_string(request.after->value) +
                           ", which is beyond the end of the log; use a position that this cluster "
@@ -29,7 +34,9 @@ std::optional<Failed> refusal_of_after(const Node& node,
                   .cause = ErrorCause::kAfterBeyondEnd};
   }
   const RestoreGaps& gaps = node.members().gaps();
-  const Position floor = std::max(image.begin().position, image.keys().complete_from());
+  const Position above_lost = image.lost().last() ? image.lost().last()->next() : Position{};
+  const Position floor =
+      std::max({image.begin().position, image.keys().complete_from(), above_lost});
   if (gaps.slot_of(request.after->next()) >= floor ||
       (!is_key_in_use && image.keys().find(request.key)))
     return std::nullopt;
@@ -40,7 +47,7 @@ std::optional<Failed> refusal_of_after(const Node& node,
                     std::to_string(request.after->value + 1) + " to " +
                     std::to_string(gaps.position_of(floor.previous()).value) +
                     ": look for it there, unless those are truncated",
-                .position = gaps.position_of(image.first_missing(Position{}).previous()),
+                .position = gaps.position_of(image.first_needed().previous()),
                 .is_too_old = true,
                 .cause = ErrorCause::kAppendTooOld};
 }
@@ -93,6 +100,11 @@ std::optional<Failed> refusal_of_one(const Node& node,
 }
 
 }  // namespace
+
+bool lacks_recent_keys(const Node& node) {
+  const std::optional<Position> lost = node.image().lost().last();
+  return lost && *lost + node.options().key_positions > node.image().voting_end();
+}
 
 Failed too_large(std::size_t bytes, std::size_t bytes_max) {
   Failed failed = failed_write(Failure::kTooLarge);

@@ -12,6 +12,14 @@ namespace holdfast::protocol_server {
 
 Failed too_large(std::size_t bytes, std::size_t bytes_max);
 
+// Returns true if damage has destroyed entries whose keys must still be remembered.  A caller may
+// repeat such a key without `after`, so the member then takes no append with an unknown key.
+bool lacks_recent_keys(const Node& node);
+
+inline constexpr std::string_view kLacksKeysText =
+    "damage has destroyed recent entries, so a new append cannot be told from a repeat of one of "
+    "them; see `holdfast status`";
+
 // Returns the client's error for a write.  Requires: the write has not succeeded.
 Failed failure_in(const WriteResult& result);
 

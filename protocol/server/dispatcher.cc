@@ -33,7 +33,7 @@ Dispatcher::Dispatcher(Node& node, Loop& loop, Host host, Limits limits)
       host_(std::move(host)),
       limits_(std::move(limits)),
       handler_(node, limits_.answers, handler_host()),
-      reader_(node.log().reader()),
+      reader_(node.log().reader().past_lost()),
       batcher_(loop, [this] { end_turn(); }),
       waiting_reads_(loop,
                      limits_.awaiting_max,

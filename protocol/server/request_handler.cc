@@ -105,9 +105,25 @@ std::optional<Failed> confirm_list(Log::Reader& reader, Duration timeout) {
       .cause = ErrorCause::kSettingsUnconfirmed};
 }
 
-std::string why_no_vote(const Node& node) {
+// Returns "" unless the member passes over lost positions.
+std::string passed_positions_text(const Node& node) {
+  std::vector<Interval> passed = node.image().lost().list();
+  std::erase_if(passed, [&](const Interval& lost) { return !node.image().is_passed(lost.first); });
+  if (passed.empty()) return "";
+  const auto text = [&](Position slot) {
+    return std::to_string(node.members().gaps().position_of(slot).value);
+  };
+  return "no machine that answers has the entries that damage has destroyed between the "
+         "positions " +
+         text(passed.front().first) + " and " + text(passed.back().last) +
+         "; start a member or listener that has them, or give them up with `holdfast truncate "
+         "--to " +
+         text(passed.back().last.next()) + "`";
+}
+
+std::string what_it_waits_for(const Node& node) {
   const Listener& listener = node.listener();
-  if (node.image().metadata().status == Status::kVoting) return "";
+  if (node.image().metadata().status == Status::kVoting) return passed_positions_text(node);
   if (!listener.listens()) return node.recovery().text();
   std::string text = node.was_removed()
                          ? "this machine was removed from the members, and is a listener"
@@ -183,8 +199,10 @@ RequestHandler::RequestHandler(Node& node, const Limits& limits, Host host)
       host_(std::move(host)),
       started_(node.scheduler().now()),
       leadership_(node),
-      reader_(node.log().reader()),
-      pins_(node.options().election_timeout * kPinTimeouts) {}
+      reader_(node.log().reader().past_lost()),
+      pins_(node.options().election_timeout * kPinTimeouts) {
+  node.lost_entries().allow_passing();
+}
 
 void RequestHandler::begin(std::vector<StartingRequest> starting) {
   const auto all = std::make_shared<std::vector<StartingRequest>>(std::move(starting));
@@ -512,7 +530,12 @@ RequestHandler::Answer RequestHandler::read(Position from, Position to) {
   const auto more = std::min<std::uint64_t>(gaps.count(from, to), limits_.page_positions - 1);
   const Position last = std::min(to, gaps.advance(from, more));
   auto found = reader_.read_page(from, last, limits_.page_bytes);
-  if (!found) return failed_read(found.error(), reader_.beginning());
+  if (!found) {
+    Failed failed = failed_read(found.error(), reader_.beginning());
+    if (failed.kind == ErrorKind::kMissing && node_.image().is_passed(gaps.slot_of(from)))
+      failed.text = passed_positions_text(node_);
+    return failed;
+  }
   Entries page;
   page.entries.reserve(found->entries.size());
   for (Entry& entry : found->entries)
@@ -550,7 +573,7 @@ MemberStatus RequestHandler::status() const {
       .incarnation = image.metadata().incarnation,
       .connected = host_.connected(),
       .uptime = node_.scheduler().now() - started_,
-      .waits_for = why_no_vote(node_),
+      .waits_for = what_it_waits_for(node_),
       .disk = host_.disk ? host_.disk() : std::nullopt,
       .refuses_appends = node_.coordinating() && refuses_appends(host_.wanted_bytes()),
       .age = node_.feeds().age(),

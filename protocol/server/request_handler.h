@@ -101,6 +101,7 @@ class RequestHandler {
   // From now on a program inside the member writes the log: `service`, or a StateMachine if that is
   // null.
   void leave_log_to(Replicator* service) {
+    node_.lost_entries().forbid_passing();
     has_program_ = true;
     service_ = service;
   }

@@ -8,6 +8,7 @@
 
 #include "protocol/client/health.h"
 #include "protocol/client/request_traits.h"
+#include "protocol/server/appends.h"
 #include "protocol/server/follow_members.h"
 #include "protocol/server/wanted_retention.h"
 #include "protocol/service/replicator.h"
@@ -83,6 +84,8 @@ Dispatcher::Limits Server::completed(Dispatcher::Limits limits) const {
       if (link.up)
         status.links.push_back({to, link.round_trip, link.backlog_bytes, link.backlog_age});
     if (node_.is_ready()) status.refuses_clients = admission_.why_all_are_refused();
+    if (status.refuses_clients.empty() && passes_over_lost(status) && lacks_recent_keys(node_))
+      status.refuses_clients = kLacksKeysText;
     if (describe) describe(status);
   };
   return limits;

@@ -15,6 +15,8 @@ holdfast_test(migration_test PROGRAM core_tests UNIT recovery
   SOURCES migration_test.cc test_cluster.h DEPS protocol)
 holdfast_test(listener_test PROGRAM core_tests UNIT recovery
   SOURCES founding_test.cc listener_test.cc test_cluster.h DEPS protocol)
+holdfast_test(lost_entries_test PROGRAM core_tests UNIT recovery
+  SOURCES lost_entries_test.cc test_cluster.h DEPS protocol)
 holdfast_test(mesos_bugs_test PROGRAM core_tests UNIT recovery SOURCES mesos_bugs_test.cc test_cluster.h DEPS protocol)
 holdfast_test(recovery_test PROGRAM core_tests UNIT recovery SOURCES recovery_test.cc test_cluster.h DEPS protocol)
 holdfast_test(mesos_compat_test PROGRAM core_tests UNIT recovery

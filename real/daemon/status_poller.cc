@@ -55,7 +55,7 @@ void StatusPoller::look() {
   const bool recovers = recovery.wait == RecoveryReport::Wait::kRange;
   progress_.note({.now = now,
                   .begin = node.image().begin().position,
-                  .next = node.image().first_missing(Position{}),
+                  .next = node.image().first_needed(),
                   .fetches = member_.machine().tracer().reached(Point::kFetchLearns),
                   .recovers_to = recovers ? std::optional(recovery.end.next()) : std::nullopt,
                   .listens = node.listener().listens()});

@@ -439,7 +439,7 @@ const std::array<FaultInfo, kFaultKindCount> kFaultCatalogue{{
      A::kVariant,
      0,
      1,
-     "reads of one sector fail, until it is written; n as for bit_flip"},
+     "reads of up to 2 MiB fail, until they are written; n as for bit_flip"},
 }};
 
 std::size_t catalogue_index(FaultKind kind) {

@@ -59,6 +59,37 @@ TEST_F(AppendAll, AnEntryDoesNotComeBehindOneInFlight) {
   EXPECT_EQ(cluster_.wait(later).position, Position{1});
 }
 
+TEST_F(AppendAll, AKeyThatMayBeAmongLostEntriesIsRefused) {
+  cluster_.node(1).log().take_time_from([] { return std::uint64_t{1000}; });
+  ASSERT_FALSE(append(1, 1, {})[0].failed);
+  for (const char* const entry : {"a", "b"})
+    ASSERT_TRUE(cluster_.append(1, entry).ok());
+  cluster_.run_for(Duration::seconds(5));
+  cluster_.crash(3);
+  for (const std::uint8_t id : {1, 2}) {
+    cluster_.crash(id);
+    test::ToyImage& disk = cluster_.member(id).image;
+    for (auto& [position, record] : disk.records)
+      record.learned = true;
+    disk.records.erase({1});
+    disk.metadata->lost.add({1});
+    cluster_.boot(id);
+    cluster_.node(id).lost_entries().allow_passing();
+  }
+  cluster_.run_for(Duration::seconds(5));
+  ASSERT_TRUE(cluster_.elect(1).ok());
+  const auto again = append(1, 1, {});
+  ASSERT_TRUE(again[0].failed);
+  EXPECT_EQ(again[0].failed->kind, ErrorKind::kNotReady);
+
+  std::vector<KeyedEntry> filler(cluster_.node(1).options().key_positions, {test::text("x"), {}});
+  cluster_.wait(
+      cluster_.spawn(1, [&](Node&) { return cluster_.member(1).writer->append_many({}, filler); }));
+  const auto late = append(1, 1, {});
+  ASSERT_TRUE(late[0].failed);
+  EXPECT_TRUE(late[0].failed->is_too_old);
+}
+
 TEST_F(AppendAll, AnUnknownKeyIsTooOldIfItMayBeTruncated) {
   ASSERT_TRUE(cluster_.append(1, "other").ok());
   ASSERT_TRUE(cluster_.truncate(1, {2}).ok());
