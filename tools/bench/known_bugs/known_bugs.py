@@ -33,7 +33,7 @@ class Row:
     report: str
     server: str
     file: str
-    property: str
+    violation: str
     timeline: list[str] = dataclasses.field(default_factory=list)
     settings: str = ""
     flags: str = ""
@@ -85,9 +85,9 @@ def processor_seconds() -> float:
 
 def matches(row: Row, failure: dict[str, Any], replay: Callable[[str], str]) -> bool:
     """`replay` gives the timeline of a plan file.  It is slow, so it is called last."""
-    if not any(re.fullmatch(row.property, each["property"]) for each in failure["violations"]):
-        return False
-    return all(re.search(pattern, replay(failure["file"])) for pattern in row.timeline)
+    return (any(re.match(row.violation, f"{each['property']}: {each['text']}")
+                for each in failure["violations"])
+            and all(re.search(pattern, replay(failure["file"])) for pattern in row.timeline))
 
 
 def search(simulator: str, test: pathlib.Path, rows: list[Row], budget: float) -> Search:

@@ -31,13 +31,13 @@ def test_the_simulator_accepts_each_file_and_knows_its_property(programs, tmp_pa
         known_bugs.prepare(row, tmp_path / "stand-ins", tmp_path / "run")
         listed = known_bugs.simulate(programs / "holdfast-sim", tmp_path / "run" / row.file, "list")
         assert listed.returncode == 0, listed.stdout
-        for name in row.property.split("|"):
+        for name in row.violation.split(":")[0].split("|"):
             assert f"\n  {name} " in listed.stdout, row
 
 
 def test_a_failure_counts_only_with_the_property_and_the_timeline_of_the_row():
     row = next(row for row in ROWS if row.number == 15)
-    failure = {"violations": [{"property": "replicas"}], "file": "a.plan"}
+    failure = {"violations": [{"property": "check_command", "text": "replicas: ..."}], "file": "a.plan"}
     one = "  1.0s    1  crashed    #7 power lost\n"
     assert known_bugs.matches(row, failure, lambda _: one + one)
     assert not known_bugs.matches(row, failure, lambda _: one + one.replace(" 1  ", " 2  "))

@@ -32,18 +32,18 @@ def get(node: Any, key: str, _: int) -> Any:
 
 
 def seen(answer: Any) -> int:
+    """Notes the revision of an answer for the next compaction, and returns it."""
     global revision
-    revision = max(revision, answer.header.revision)
-    return int(answer.header.revision)
+    revision = answer.header.revision
+    return revision
 
 
 def create(node: Any, key: str, _: int) -> Any:
-    return seen(node.kv.Put(rpc.PutRequest(key=b"temporary-" + key.encode()), timeout=3))
+    return seen(node.kv.Put(rpc.PutRequest(key=key.encode()), timeout=3))
 
 
 def delete(node: Any, key: str, _: int) -> Any:
-    request = rpc.DeleteRangeRequest(key=b"temporary-" + key.encode())
-    return seen(node.kv.DeleteRange(request, timeout=3))
+    return seen(node.kv.DeleteRange(rpc.DeleteRangeRequest(key=key.encode()), timeout=3))
 
 
 def compact(node: Any, *_: Any) -> Any:
