@@ -1,6 +1,7 @@
 #include "tools/testing/posix/strikes.h"
 
 #include <algorithm>
+#include <string_view>
 #include <utility>
 
 #include "sim/plan/keyed_random.h"
@@ -13,7 +14,9 @@ namespace {
 enum class Blow : std::uint8_t { kPower, kKill, kPowerOfAll };
 
 constexpr std::uint32_t kBlowFactor = 10;
+constexpr std::uint32_t kOnlyRenames = 100;
 constexpr int kStrikesMax = 16;
+constexpr std::string_view kAfterRename = "after the rename to ";
 
 bool is_allowed(sim::FaultKind kind, const testing::Program& program) {
   return std::ranges::count(program.without, kind) == 0;
@@ -44,17 +47,19 @@ void add_strikes(scenarios::RunPlan& plan, const testing::Program& program) {
   std::vector<Blow> blows;
   if (!losses_of(program).empty()) blows = {Blow::kPower, Blow::kPower, Blow::kPowerOfAll};
   if (is_allowed(sim::FaultKind::kRestart, program)) blows.push_back(Blow::kKill);
-  if (blows.empty() || plan.world.seed % 2 == 0) return;
+  if (blows.empty() || plan.world.seed % 4 == 2) return;
+  const bool only_renames = plan.world.seed % 4 == 0;
   const sim::KeyedRandom random = sim::KeyedRandom(plan.world.seed).at("strikes");
   for (auto left = sim::below(random.draw(), kStrikesMax) + 1; left > 0; --left) {
     const sim::KeyedRandom key = random.at(left);
     const auto blow = static_cast<std::uint32_t>(blows[sim::below(key.draw(2), blows.size())]);
+    const auto nth =
+        static_cast<std::uint32_t>(sim::log_uniform(key.draw(3), 1, only_renames ? 4 : 7));
     plan.operations.push_back(
         {.at = sim::uniform(key.draw(0), Duration(), plan.world.length),
          .node = {static_cast<std::uint8_t>(sim::uniform(key.draw(1), 1, program.nodes))},
          .kind = scenarios::OperationKind::kStrike,
-         .arg =
-             blow * kBlowFactor + static_cast<std::uint32_t>(sim::log_uniform(key.draw(3), 1, 7))});
+         .arg = (only_renames ? kOnlyRenames : 0) + blow * kBlowFactor + nth});
   }
   std::ranges::stable_sort(plan.operations, {}, &scenarios::Operation::at);
 }
@@ -87,7 +92,7 @@ std::optional<Strikes::Hit> Strikes::before(NodeId id, const Message& output) {
   if (is_sync(output)) return reach(node, "before the sync of " + output.text);
   if (output.kind != kRename) return std::nullopt;
   node.unsynced.insert(0);
-  node.passed = "after the rename to " + output.data;
+  node.passed = std::string(kAfterRename) + output.data;
   return reach(node, "before the rename to " + output.data);
 }
 
@@ -97,8 +102,9 @@ std::optional<Strikes::Hit> Strikes::reach(Node& node, const std::string& place)
   std::string name = place;
   std::erase_if(name, [](char c) { return c >= '0' && c <= '9'; });
   for (auto each = node.armed.begin(); each != node.armed.end(); ++each) {
-    each->places.insert(name);
     const std::uint32_t arg = each->arg;
+    if (arg >= kOnlyRenames && !place.starts_with(kAfterRename)) continue;
+    each->places.insert(name);
     if (each->places.size() < arg % kBlowFactor) continue;
     node.armed.erase(each);
     return hit_of(arg, place);
@@ -107,7 +113,7 @@ std::optional<Strikes::Hit> Strikes::reach(Node& node, const std::string& place)
 }
 
 std::optional<Strikes::Hit> Strikes::hit_of(std::uint32_t arg, const std::string& place) const {
-  const auto blow = static_cast<Blow>(std::min(arg / kBlowFactor, 2U));
+  const auto blow = static_cast<Blow>(std::min(arg % kOnlyRenames / kBlowFactor, 2U));
   const sim::KeyedRandom key = sim::KeyedRandom(seed_).at("strike").at(arg);
   Hit hit{.place = place,
           .hits_all_nodes = blow == Blow::kPowerOfAll,

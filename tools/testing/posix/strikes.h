@@ -7,7 +7,10 @@
 // The operation `strike` of a plan arms a crash of its node.  The last digit of its `arg` is a
 // number N, and the crash happens at the Nth different place that the node reaches from then on.  A
 // place counts once however often it is reached, so frequent places do not crowd out rare ones.
-// The other digits select a loss of power (0), a kill (1), or a loss of power on all nodes (2).
+// The tens select a loss of power (0), a kill (1), or a loss of power on all nodes (2).
+//
+// From 100 on, only the places after renames count.  To replace one file safely a program passes
+// four places, so the end of a second replacement would otherwise be out of reach.
 
 #include <cstdint>
 #include <map>
@@ -24,7 +27,7 @@
 
 namespace holdfast::posix {
 
-// Adds strikes to the plans of half of the seeds.
+// Adds strikes to the plans of three seeds in four.  In one of them, only renames count.
 void add_strikes(scenarios::RunPlan& plan, const testing::Program& program);
 
 class Strikes {

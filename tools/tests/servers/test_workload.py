@@ -283,3 +283,24 @@ def test_aimed_crashes_hit_a_short_moment(simulator):
     plan = re.search(r"replay (\S+small.plan)", told)[1]
     assert "the failure that was recorded" in play(simulator, text, "replay", plan, exit_code=12)
     assert "aimed crashes" in play(simulator, 'without = ["aimed"]\n' + text, *seeds(8))
+
+
+def test_aimed_crashes_reach_the_end_of_a_long_sequence(simulator):
+    """The server cannot start if it was killed just after a rename that follows eight places."""
+    (simulator.folder / "s.c").write_text("""#include <fcntl.h>
+        #include <stdio.h>
+        #include <unistd.h>
+        int main(void) {
+          if (access("done", F_OK) == 0) return 9;
+          for (;; sleep(2)) {
+            for (char name[] = "a"; *name < 'e'; ++*name) {
+              const int file = creat(name, 0600);
+              fsync(file), close(file);
+            }
+            rename("a", "done"), unlink("done");
+          }
+        }""")
+    assert subprocess.call(["cc", "s.c", "-o", "s"], cwd=simulator.folder) == 0
+    text = f'calls_max = 10\nfaults = ["kill"]\n{ACT}[nodes]\nrun = ["./s"]\nwrong = [9]\n'
+    told = play(simulator, text + "signals = []", *seeds(16, "--no-shrink"), exit_code=12)
+    assert re.search("struck +after the rename to /done", told)
