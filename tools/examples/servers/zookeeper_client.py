@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""The client of zookeeper.toml.  It answers each line `put NODE KEY VALUE` or `get NODE KEY`."""
+"""The client of zookeeper.toml.  It answers each line `put NODE VALUE` or `get NODE`."""
 
 import sys
 import threading
@@ -8,27 +8,25 @@ from kazoo.client import KazooClient
 from kazoo.exceptions import KazooException
 from kazoo.handlers.threading import KazooTimeoutError
 
-PATIENCE = 5
+PATIENCE = 1
 # For each node, a session and the event that is set while it is connected.
 sessions: dict[str, tuple[KazooClient, threading.Event]] = {}
 
 
-def perform(verb: str, node: str, key: str, value: str = "") -> str:
+def perform(verb: str, node: str, value: str = "") -> str:
     if node not in sessions:
-        session = KazooClient(node, connection_retry={"max_tries": -1, "max_delay": 1})
+        session = KazooClient(node, timeout=PATIENCE,
+                              connection_retry={"max_tries": -1, "max_delay": 0.2})
         sessions[node] = session, session.start_async()
     session, connected = sessions[node]
-    if not connected.wait(PATIENCE):
+    if not connected.wait(0.1):
         return "fail not connected"
-    path = "/" + key
-    session.ensure_path_async(path).get(timeout=PATIENCE)
     if verb == "put":
-        session.set_async(path, value.encode()).get(timeout=PATIENCE)
+        session.create_async("/" + value).get(timeout=PATIENCE)
         return "ok"
     # ZooKeeper promises a fresh read only after a write of the same session.
     session.set_async("/", b"").get(timeout=PATIENCE)
-    data: bytes = session.get_async(path).get(timeout=PATIENCE)[0]
-    return "ok " + data.decode()
+    return "ok " + " ".join(session.get_children_async("/").get(timeout=PATIENCE))
 
 
 for line in sys.stdin:
