@@ -22,6 +22,7 @@ from installs import CannotInstall, install
 
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parents[2]
+FOLDER = ROOT / "build/known-bugs"
 # A control that ran only as long as a quick find took would prove little.
 CONTROL_SECONDS_MIN = 60
 
@@ -133,9 +134,9 @@ def measure(rows: list[Row], servers: dict[str, dict[str, Any]],
             options: argparse.Namespace) -> bool:
     """Prints the results of rows that share a run.  Returns false if a control fails too."""
     def run(server: str, wanted: list[Row], budget: float) -> Search:
-        installed = options.dir / "servers" / server
+        installed = FOLDER / "servers" / server
         install(servers[server], installed)
-        folder = options.dir / "runs" / "-".join([*(str(row.number) for row in wanted), server])
+        folder = FOLDER / "runs" / "-".join([*(str(row.number) for row in wanted), server])
         prepare(wanted[0], installed, folder)
         print(f"known-bugs: searching in {folder}", file=sys.stderr)
         return search(options.simulator, folder / wanted[0].file, wanted, budget)
@@ -167,10 +168,9 @@ def main() -> int:
     parser.add_argument("rows", metavar="ROW", type=int, nargs="*", help="default: all rows")
     parser.add_argument("--budget", metavar="T", type=seconds_of, default="15m",
                         help="the processor time for a row; default 15m")
-    parser.add_argument("--simulator", type=os.path.abspath,
-                        default=str(ROOT / "build/release/bin/holdfast-sim"))
-    parser.add_argument("--dir", type=lambda text: pathlib.Path(text).resolve(),
-                        default=ROOT / "build/known-bugs", help="the folder for servers and runs")
+    parser.add_argument("--simulator", metavar="FILE", type=lambda text: os.path.abspath(text),
+                        default=str(ROOT / "build/release/bin/holdfast-sim"),
+                        help="use this holdfast-sim; ./dev then builds and installs nothing itself")
     options = parser.parse_args()
     if unknown := set(options.rows) - set(numbers):
         parser.error(f"there is no row {min(unknown)}; the rows are {numbers}")

@@ -37,8 +37,8 @@ def test_the_simulator_accepts_each_file_and_knows_its_property(programs, tmp_pa
 
 def test_a_failure_counts_only_with_the_property_and_the_timeline_of_the_row():
     row = next(row for row in ROWS if row.number == 15)
-    failure = {"violations": [{"property": "check_command", "text": "replicas: ..."}], "file": "a.plan"}
-    one = "  1.0s    1  crashed    #7 power lost\n"
+    failure = {"violations": [{"property": "check_command", "text": "replicas: ..."}], "file": ""}
+    one = "  1.0s    1  crashed    #7\n"
     assert known_bugs.matches(row, failure, lambda _: one + one)
     assert not known_bugs.matches(row, failure, lambda _: one + one.replace(" 1  ", " 2  "))
     assert not known_bugs.matches(row, failure, lambda _: "")
@@ -62,5 +62,6 @@ def test_a_check_objects_only_to_the_wrong_answer(check, first, right, wrong):
                   "called_ns": 10 * at, "returned_ns": 10 * at + 5}
                  for at, answer in enumerate([first, second])]
         run = subprocess.run([sys.executable, known_bugs.HERE / "servers/checks.py", check],
-                             input="\n".join(map(json.dumps, calls)), capture_output=True, text=True)
+                             input="\n".join(map(json.dumps, calls)), capture_output=True,
+                             text=True)
         assert (run.returncode, run.stderr) == (status, "")

@@ -16,6 +16,8 @@ class Lists(SyncObj):
         others = [f"192.0.2.{each}:7000" for each in "123" if each != me]
         super().__init__(f"192.0.2.{me}:7000", others, SyncObjConf(
             journalFile="/journal", useFork=False, connectionRetryTime=0.5,
+            # With small batches, even a short log is sent in several messages.
+            appendEntriesBatchSizeBytes=64,
             onStateChanged=lambda _, state: print("became", ROLES[state], flush=True)))
         self.lists: dict[str, str] = {}
 
