@@ -117,6 +117,7 @@ void DamagedDisk::note_damage(const std::string& path) {
   } else {
     tables_.clear();
   }
+  struck_ = files_.look_up(directory_).directory;
   is_damaged_ = was_ever_damaged_ = true;
   scrubs_left_ = kRoundsToFind;
 }
@@ -145,7 +146,8 @@ bool DamagedDisk::on_opened() {
   const auto before = std::exchange(opened_, files_.look_up(directory_).directory);
   const bool is_rebuilt = before != nullptr && before != opened_;
   const auto is_gone = [&](const auto& table) { return files_.find(table.first) != table.second; };
-  if (is_rebuilt || (!tables_.empty() && std::ranges::all_of(tables_, is_gone))) {
+  if ((is_rebuilt && struck_ != opened_) ||
+      (!tables_.empty() && std::ranges::all_of(tables_, is_gone))) {
     is_damaged_ = false;
     scrubs_left_ = 0;
     tables_.clear();

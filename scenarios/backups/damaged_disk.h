@@ -66,6 +66,8 @@ class DamagedDisk {
   const std::string spared_;
   // The directory that the store had when it was last opened.
   std::shared_ptr<sim::Directory> opened_;
+  // The directory that the last damage struck.  It may be a copy that has not been opened yet.
+  std::shared_ptr<sim::Directory> struck_;
   std::optional<std::string> state_file_;
   // The damaged tables by their paths, if no other file is damaged.
   std::map<std::string, std::shared_ptr<sim::File>> tables_;

@@ -264,7 +264,7 @@ def test_members_fetch_from_a_listener_what_both_have_lost(members):
 def test_an_old_entry_without_a_copy_stops_only_its_readers_until_a_truncation(members):
     members.found().fill(1000)
     # The keys of the last 65,536 entries are remembered, so a loss among those stops appends too.
-    writer = members.client("append", "--in-flight", 4000, stdin=subprocess.PIPE)
+    writer = members.client("append", "--in-flight", 1000, stdin=subprocess.PIPE)
     writer.communicate(b"small\n" * 70_000)
     assert writer.returncode == DONE
     members.stop(3)
