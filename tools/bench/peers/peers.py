@@ -1,15 +1,17 @@
 #!/usr/bin/env python3
 """Appends to holdfast, over its own protocol, over that with TLS, and over gRPC, next to puts to etcd, with and without
 TLS, ZooKeeper, C-raft and NATS JetStream, in one run on one machine: three members each, on loopback.
-All but NATS sync before they acknowledge; the output says what NATS was seen to do.
+All but NATS sync before they acknowledge; the output says what NATS was seen to do.  The system bare only
+passes bytes on and writes them, and so shows the limit of the machine.
 
 peers.py --bin DIR [--dir DIR] [--seconds S] [--repetitions N] [--sizes 100,1024] [--points 64/1,..] [--systems etcd,..]
          [--round-trip MS] [--replay ENTRIES] [--json FILE] [--markdown FILE]
 
 The system gRPC makes one call for each append.  The systems stream and packed use gRPC's
 AppendStream, with one entry in a message and with 64.  A name such as stream@DIR measures the
-holdfastd in that folder.  With --round-trip, the members of holdfast and etcd reach each other
-through a delaying proxy, and their clients stay near.
+holdfastd in that folder, with the holdfast beside it if there is one; so holdfast@DIR can be the
+previous release.  With --round-trip, the members of holdfast and etcd reach each other through a
+delaying proxy, and their clients stay near.
 
 Every point is measured in turns, one system after the other, --repetitions times; the result is
 the median and the range.  The other systems are stopped meanwhile (SIGSTOP), since heartbeats and background
@@ -22,7 +24,7 @@ reads these again and again for --seconds: `holdfast read`, and a push consumer 
 acknowledgements.  --points "" measures only that.
 
 All systems together need the packages of group [peers] in tools/packages.txt, and in --bin the programs of
-`ninja -C build/release holdfast holdfastd grpc-load zookeeper-load raft-server raft-load nats-load`.
+`ninja -C build/release holdfast holdfastd grpc-load zookeeper-load raft-server raft-load nats-load bare-server`.
 
 exit codes: 0 measured; 1 a system failed; 2 bad usage, or a program is missing
 """
@@ -51,7 +53,7 @@ from delays import Delays  # noqa: E402
 from harness import BenchCluster, Failed, processor_seconds, run as run_program, timed  # noqa: E402
 from machine import busy_seconds, device_counts  # noqa: E402
 from nats_servers import NatsServers  # noqa: E402
-from tables import appends_table, replay_table  # noqa: E402
+from tables import appends_table, processor_table, replay_table  # noqa: E402
 from zookeeper_servers import ZooKeeperServers  # noqa: E402
 
 # (outstanding, connections)
@@ -104,7 +106,7 @@ class System:
     def start_up(self):
         """To be called when the processes are there."""
         try:
-            wait_for(self.ready, self.name, 2)
+            wait_for(self.ready, self.name, 2 * self.settles)
         except BaseException:
             self.stop()
             raise
@@ -134,15 +136,25 @@ class Holdfast(System):
     programs_wanted = ("holdfast", "holdfastd")
     # Of each member.
     ports = 3
+    settles = 0.2
     can_be_distant = True
 
     def __init__(self, programs, folder, round_trip=0, daemon=None):
-        """`daemon` is a folder with another holdfastd."""
+        """`daemon` is a folder with another holdfastd, and perhaps with the holdfast that belongs to it."""
         super().__init__(round_trip)
+        # An election takes a few round trips.
+        self.settles += 8 * round_trip / 1000
+        if daemon and (daemon / "holdfast").exists():
+            programs = daemon
         self.cluster = BenchCluster(programs, folder / self.name)
         self.configure(folder)
         try:
             self.cluster.found(daemon)
+            if daemon:
+                # A new cluster of 0.4.0 writes an older, slower format until then.
+                wait_for(lambda: self.cluster.call("upgrade", "--finish").returncode == 0, f"the newest format of {daemon}", 0)
+            # 0.4.0 does not know this flag.
+            self.consent = ["--yes"] if "--yes" in self.cluster.call("bench", "--help").stdout else []
         except BaseException:
             self.cluster.kill_all()
             raise
@@ -156,7 +168,7 @@ class Holdfast(System):
         self.cluster.configure_distant(free_ports(self.ports * MEMBERS), self.delays)
 
     def load(self, outstanding, connections, size, seconds):
-        done = self.cluster.call("bench", "--yes", "--outstanding", outstanding, "--connections", connections, "--size", f"{size}B",
+        done = self.cluster.call("bench", *self.consent, "--outstanding", outstanding, "--connections", connections, "--size", f"{size}B",
                                  "--time", f"{seconds}s", "--warm-up", "1s", "--json", timeout=120)
         if done.returncode != 0:
             raise Failed(f"holdfast bench: exit {done.returncode}\n{done.stdout}{done.stderr}")
@@ -329,11 +341,13 @@ class Raft(System):
     name = "C-raft"
     programs_wanted = ("raft-server", "raft-load")
     packages = "libraft-dev libuv1-dev"
+    settles = 0.2
 
     def __init__(self, programs, folder):
         super().__init__()
         self.programs = pathlib.Path(programs)
-        folder = folder / "raft"
+        server = self.programs_wanted[0]
+        folder = folder / server
         folder.mkdir(parents=True)
         ports = free_ports(2 * MEMBERS)
         self.clients = ports[:MEMBERS]
@@ -341,7 +355,7 @@ class Raft(System):
         for i in range(MEMBERS):
             with open(folder / f"m{i}.log", "ab") as log:
                 self.processes.append(subprocess.Popen(
-                    [self.programs / "raft-server", str(i + 1), folder / f"data{i}", str(self.clients[i]), *addresses],
+                    [self.programs / server, str(i + 1), folder / f"data{i}", str(self.clients[i]), *addresses],
                     stdout=log, stderr=log))
         self.start_up()
 
@@ -359,6 +373,14 @@ class Raft(System):
     def syncs(self):
         """It counts none."""
         return None
+
+
+class Bare(Raft):
+    """A fixed leader and two followers without a store."""
+    name = "bare"
+    programs_wanted = ("bare-server", "raft-load")
+    packages = ""
+    settles = 0
 
 
 class Nats(System):
@@ -401,7 +423,7 @@ class Nats(System):
 
 
 SYSTEMS = {kind.name: kind for kind in (Holdfast, HoldfastTls, HoldfastUnary, HoldfastStream,
-                                        HoldfastPacked, Etcd, EtcdTls, ZooKeeper, Raft, Nats)}
+                                        HoldfastPacked, Etcd, EtcdTls, ZooKeeper, Raft, Bare, Nats)}
 REPLAYING = (Holdfast, Nats)
 
 
@@ -423,14 +445,15 @@ def wait_for(condition, what, seconds):
 def raw_syncs(folder):
     """How often a second one file can be appended to and synced."""
     path = folder / "raw"
-    count, end = 0, time.monotonic() + 1
+    seconds = 0.2
+    count, end = 0, time.monotonic() + seconds
     with open(path, "wb", buffering=0) as file:
         while time.monotonic() < end:
             file.write(b"x" * 200)
             os.fdatasync(file.fileno())
             count += 1
     path.unlink()
-    return count
+    return count / seconds
 
 
 def median_of(values):
@@ -454,7 +477,8 @@ def measure(system, point, size, seconds, folder):
     written_now, flushes_now = device_counts(folder)
     clients = told["client_cpu_seconds"] * (seconds + 1) / seconds
     return {"throughput": told["throughput"], "p50_ms": told["p50_ms"], "p99_ms": told["p99_ms"],
-            "cpu_per_1000": 1000 * used / appends, "bytes_per_append": (written_now - written) / appends,
+            "cpu_per_1000": 1000 * used / appends, "client_cpu_per_1000": 1000 * clients / appends,
+            "bytes_per_append": (written_now - written) / appends,
             "flushes_per_append": (flushes_now - flushes) / appends,
             "syncs_per_append": None if syncs is None else (system.syncs() - syncs) / appends, "memory_mb": system.memory(),
             "foreign_cpu": max(0.0, (busy_seconds() - busy - used - clients) / (seconds + 1))}
@@ -473,6 +497,8 @@ def measure_alone(system, point, size, seconds, folder):
         return measure(system, point, size, seconds, folder)
     finally:
         system.pause()
+        # Else the kernel would write what this system left in its cache while the next one is measured.
+        os.sync()
 
 
 @contextlib.contextmanager
@@ -511,7 +537,8 @@ def measure_all(systems, size, arguments, folder, failures):
             rows.append(row)
             print(f"{name:9} {size:5} B  {point[0]:3} outstanding, {point[1]:2} connections: {row['throughput']:8.0f}/s  "
                   f"({min(row['throughputs']):.0f} to {max(row['throughputs']):.0f})  "
-                  f"p50 {row['p50_ms']:7.3f}  p99 {row['p99_ms']:7.3f} ms  {row['cpu_per_1000']:.3f} CPU s/1000  "
+                  f"p50 {row['p50_ms']:7.3f}  p99 {row['p99_ms']:7.3f} ms  "
+                  f"CPU {1000 * row['cpu_per_1000']:.2f} + {1000 * row['client_cpu_per_1000']:.2f} us  "
                   f"{number(row['syncs_per_append'], 3)} syncs  {row['flushes_per_append']:.3f} flushes  {row['bytes_per_append']:.0f} B  {row['memory_mb']:.0f} MB  "
                   f"foreign {row['foreign_cpu']:.2f}", flush=True)
     return rows
@@ -603,19 +630,21 @@ def run(arguments, failures):
     if not failures:
         shutil.rmtree(folder, ignore_errors=True)
     if rows:
-        print("", appends_table(rows), sep="\n")
+        print("", "Appends a second (99th percentile in ms):", "", appends_table(rows), sep="\n")
+        print("", "Processor time for an append in microseconds, members + client:", "", processor_table(rows), sep="\n")
     if any(replays.values()):
         print("", replay_table(replays), sep="\n")
     return rows
 
 
 def markdown(rows):
-    lines = ["| bytes | outstanding / connections | system | a second | lowest, highest | p50 ms | p99 ms | CPU s per 1,000 | syncs per append | "
+    lines = ["| bytes | outstanding / connections | system | a second | lowest, highest | p50 ms | p99 ms | CPU us per append, members + client | syncs per append | "
              "flushes of the device per append | disk bytes per append | MB | foreign CPU | raw syncs a second |",
              "|---:|---:|---|---:|---:|---:|---:|---:|---:|---:|---:|---:|---:|---:|"]
     for row in rows:
         lines.append(f"| {row['bytes']} | {row['outstanding']} / {row['connections']} | {row['system']} | {row['throughput']:,.0f} | "
-                     f"{min(row['throughputs']):,.0f}, {max(row['throughputs']):,.0f} | {row['p50_ms']:.2f} | {row['p99_ms']:.2f} | {row['cpu_per_1000']:.3f} | {number(row['syncs_per_append'], 2)} | {row['flushes_per_append']:.2f} | "
+                     f"{min(row['throughputs']):,.0f}, {max(row['throughputs']):,.0f} | {row['p50_ms']:.2f} | {row['p99_ms']:.2f} | "
+                     f"{1000 * row['cpu_per_1000']:.2f} + {1000 * row['client_cpu_per_1000']:.2f} | {number(row['syncs_per_append'], 2)} | {row['flushes_per_append']:.2f} | "
                      f"{row['bytes_per_append']:,.0f} | {row['memory_mb']:.0f} | {row['foreign_cpu']:.2f} | "
                      f"{row['raw_syncs']:,.0f} |")
     if replays := {(row["bytes"], row["system"]): row["replay"] for row in rows if row["replay"]}:

@@ -1,5 +1,5 @@
 // A load generator for raft-server, the benchmark's server around the library C-raft.  It
-// corresponds to grpc-load for etcd.
+// corresponds to grpc-load for etcd, and is also the client of bare-server.
 //
 // raft-load HOST PORT OUTSTANDING CONNECTIONS BYTES SECONDS WARM-UP-SECONDS
 // raft-load HOST PORT: exits with 0 if the server there leads, else with 1.

@@ -9,8 +9,10 @@
 // In its best configuration: one raft_apply() for all entries that arrived in a turn of the loop,
 // which then share a write and a message; and few snapshots, each of which syncs several files.
 
+#include <array>
 #include <cerrno>
 #include <csignal>
+#include <cstdarg>
 #include <cstdint>
 #include <cstdio>
 #include <cstdlib>
@@ -19,6 +21,7 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -26,6 +29,8 @@
 #include <dlfcn.h>
 #include <netinet/in.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
 #include <uv.h>
 
 // The headers of C-raft do not declare C linkage themselves.
@@ -280,6 +285,26 @@ extern "C" int uv_tcp_connect(uv_connect_t* request,
   const int error = connect(request, socket, to, then);
   if (error == 0) uv_tcp_nodelay(socket, 1);
   return error;
+}
+
+// When a segment is full, libraft calls io_destroy through syscall() on its loop, which can block
+// for 30 ms.  This function overrides the C library's, and leaves that one call to a thread.  The
+// segment's writes have ended by then, so nothing is acknowledged earlier than it is durable.
+extern "C" long syscall(long number, ...) noexcept {
+  static const auto real = reinterpret_cast<decltype(&syscall)>(::dlsym(RTLD_NEXT, "syscall"));
+  // The number of arguments is unknown, so this passes on the most that a system call can have.
+  std::array<long, 6> words{};
+  std::va_list arguments;
+  va_start(arguments, number);
+  for (long& word : words)
+    word = va_arg(arguments, long);
+  va_end(arguments);
+  const auto call = [number, words] {
+    return real(number, words[0], words[1], words[2], words[3], words[4], words[5]);
+  };
+  if (number != SYS_io_destroy) return call();
+  std::thread(call).detach();
+  return 0;
 }
 
 int main(int argc, char** argv) {

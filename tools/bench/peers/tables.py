@@ -47,6 +47,15 @@ def appends_table(rows: list[Json]) -> str:
     return table(keys, map(cell, rows))
 
 
+def processor_table(rows: list[Json]) -> str:
+    """Microseconds for an append: those of the members, plus those of the client."""
+    return table(["bytes", "in flight / connections"],
+                 (([f"{row['bytes']:,}", f"{row['outstanding']:,} / {row['connections']}"],
+                   row["system"], f"{rounded(1000 * row['cpu_per_1000'])} + "
+                                  f"{rounded(1000 * row['client_cpu_per_1000'])}")
+                  for row in rows))
+
+
 def replay_table(replays: dict[int, dict[str, Json]]) -> str:
     """`replays` has the figures by the size of the entries, and by the system."""
     return table(["bytes"], (([f"{size:,}"], name, range_of(replay["throughputs"]))

@@ -1,6 +1,6 @@
 """The tables that the benchmarks print for the manual."""
 
-from tables import appends_table, failover_table
+from tables import appends_table, failover_table, processor_table
 
 
 def row(system, outstanding, throughputs):
@@ -16,6 +16,12 @@ def test_rates_are_ranges_and_a_failed_point_is_a_dash():
         "|---:|---:|---:|---:|",
         "| 1,024 | 1 / 1 | 1,800 to 2,000 (3.1) | 960 (3.1) |",
         "| 1,024 | 4,096 / 1 | 120,000 to 1,300,000 (3.1) | - |"]
+
+
+def test_processor_time_is_in_microseconds_for_members_and_client():
+    costs = {"cpu_per_1000": 0.0123, "client_cpu_per_1000": 0.00045}
+    assert processor_table([row("bare", 64, [1]) | costs]).splitlines()[2:] == [
+        "| 1,024 | 64 / 1 | 12 + 0.45 |"]
 
 
 def test_failover_has_the_median_and_the_worst():
