@@ -1,5 +1,6 @@
 #include "real/disk/machine_files.h"
 
+#include <array>
 #include <cerrno>
 #include <cstdio>
 #include <cstdlib>
@@ -20,6 +21,7 @@
 #include "real/ports/worker.h"
 #include "real/wire/descriptor.h"
 #include "real/wire/monotonic.h"
+#include "storage/files/paced_writes.h"
 
 namespace holdfast::real {
 namespace {
@@ -87,7 +89,7 @@ class MachineFile : public OpenFile {
     return 0;
   }
 
-  int write(std::uint64_t at, std::string_view bytes) final {
+  int write(std::uint64_t at, std::string_view bytes) override {
     written_ += bytes.size();
     while (!bytes.empty()) {
       const ssize_t count =
@@ -130,7 +132,8 @@ class MachineFile : public OpenFile {
 };
 
 // A LevelDB table file that is written to the disk in the pauses between syncs of the write-ahead
-// log, if there are such pauses.
+// log, if there are such pauses.  Its whole pieces go past the page cache if the file system allows
+// that, because filling new pages takes more processor time than all else that a member does.
 class PatientFile final : public MachineFile {
  public:
   PatientFile(const std::string& path, Descriptor descriptor, SyncGaps& gaps)
@@ -138,11 +141,20 @@ class PatientFile final : public MachineFile {
         synced_before_(gaps.synced_bytes()),
         unchanged_(open_descriptor(unchanged_beside(path), O_RDONLY)) {}
 
+  int write(std::uint64_t at, std::string_view bytes) override {
+    for (; is_direct_ && at % alignof(Piece) == 0 && bytes.size() >= sizeof(Piece);
+         at += sizeof(Piece), bytes.remove_prefix(sizeof(Piece))) {
+      const int error = write_directly(at, bytes.substr(0, sizeof(Piece)));
+      is_direct_ = error != EINVAL;
+      if (!is_direct_) break;
+      if (error != 0) return error;
+    }
+    return MachineFile::write(at, bytes);
+  }
+
   int write_back(std::uint64_t from, std::uint64_t to, WriteBack how) override {
-    // The writing of this table file is paced by the write-ahead log: before it writes up to offset
-    // `to`, it waits until that log has synced `to / 2` bytes since the table was opened.  So the
-    // table is complete by the time that the log holds half of the data for the next table.
-    const bool gap = how == WriteBack::kBegin && gaps_.wait(synced_before_ + to / 2);
+    if (to <= direct_end_) return 0;
+    const bool gap = how == WriteBack::kBegin && await_gap(to);
     const int error = MachineFile::write_back(from, to, gap ? WriteBack::kFinish : how);
     return error == 0 && gap ? flush_disk_cache() : error;
   }
@@ -150,6 +162,28 @@ class PatientFile final : public MachineFile {
   int sync() override { return result(::fdatasync(descriptor_.get())); }
 
  private:
+  struct alignas(4096) Piece {
+    std::array<char, storage::PacedWrites::kPieceBytes> bytes;
+  };
+
+  // Before the table is written up to the offset `to`, it waits until the write-ahead log has
+  // synced `to / 2` bytes since the table was opened.  So the table is complete by the time that
+  // the log holds half of the data for the next table.
+  bool await_gap(std::uint64_t to) { return gaps_.wait(synced_before_ + to / 2); }
+
+  // Returns EINVAL if the file system refuses O_DIRECT, which some do only at the first write.
+  int write_directly(std::uint64_t at, std::string_view bytes) {
+    if (!piece_) piece_ = std::make_unique_for_overwrite<Piece>();
+    bytes.copy(piece_->bytes.data(), sizeof(Piece));
+    if (::fcntl(descriptor_.get(), F_SETFL, O_DIRECT) != 0) return EINVAL;
+    const bool gap = await_gap(at + sizeof(Piece));
+    const int error = MachineFile::write(at, {piece_->bytes.data(), sizeof(Piece)});
+    if (::fcntl(descriptor_.get(), F_SETFL, 0) != 0) return errno;
+    if (error != 0) return error;
+    direct_end_ = at + sizeof(Piece);
+    return gap ? flush_disk_cache() : 0;
+  }
+
   static std::string unchanged_beside(const std::string& path) {
     return path.substr(0, path.rfind('/') + 1) + "CURRENT";
   }
@@ -165,6 +199,10 @@ class PatientFile final : public MachineFile {
   // This descriptor refers to LevelDB's file CURRENT, if it opened.  That file has no unsynced
   // data, so syncing it only flushes the disk's write cache.
   const Descriptor unchanged_;
+  bool is_direct_ = true;
+  // The offset up to which the file has been written past the page cache.
+  std::uint64_t direct_end_ = 0;
+  std::unique_ptr<Piece> piece_;
 };
 
 // A lock on a database directory.  It uses LevelDB's own locking, so it also excludes databases
