@@ -12,18 +12,12 @@ if(TARGET holdfast-sim-exec AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_E
 endif()
 
 # A member makes many small allocations that live for one batch, and the checker makes many to boot members.  jemalloc
-# is faster at both.  Sanitizers have their own allocator.
-find_library(HOLDFAST_JEMALLOC jemalloc)
-# A jemalloc that was built without aligned_alloc would be asked to free memory of the C library, and crash.
-if(HOLDFAST_JEMALLOC)
-  execute_process(COMMAND ${CMAKE_NM} --dynamic --defined-only ${HOLDFAST_JEMALLOC}
-    OUTPUT_VARIABLE jemalloc_symbols ERROR_QUIET)
-endif()
-if(PROJECT_IS_TOP_LEVEL AND jemalloc_symbols MATCHES " aligned_alloc"
-    AND NOT CMAKE_EXE_LINKER_FLAGS MATCHES "-fsanitize")
-  foreach(program holdfastd holdfast-sim holdfast-run holdfast-upgrades)
+# is faster at both.
+holdfast_find_jemalloc(jemalloc)
+if(PROJECT_IS_TOP_LEVEL)
+  foreach(program holdfastd holdfast holdfast-sim holdfast-run holdfast-upgrades)
     if(TARGET ${program})
-      target_link_libraries(${program} PRIVATE ${HOLDFAST_JEMALLOC})
+      target_link_libraries(${program} PRIVATE ${jemalloc})
     endif()
   endforeach()
 endif()

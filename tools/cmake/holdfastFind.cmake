@@ -1,4 +1,4 @@
-# How two dependencies are found, both by holdfast's own build and by find_package(holdfast).
+# How three dependencies are found, both by holdfast's own build and by find_package(holdfast).
 
 # Protobuf's own package comes first, because only it names the libraries that recent versions need.  Debian 12 has no
 # such package, so CMake's module is the fallback.
@@ -22,4 +22,18 @@ function(holdfast_find_boost_context)
   endif()
   find_package(Boost 1.74 CONFIG QUIET COMPONENTS context)
   set(Boost_VERSION ${Boost_VERSION} PARENT_SCOPE)
+endfunction()
+
+# Sets `result` to the library jemalloc, or to nothing if it is missing or does not suit.  Sanitizers have their own
+# allocator.  A jemalloc without aligned_alloc would be asked to free memory of the C library, and crash.
+function(holdfast_find_jemalloc result)
+  set(${result} "" PARENT_SCOPE)
+  find_library(HOLDFAST_JEMALLOC jemalloc)
+  if(NOT HOLDFAST_JEMALLOC OR "${CMAKE_CXX_FLAGS} ${CMAKE_EXE_LINKER_FLAGS}" MATCHES "-fsanitize")
+    return()
+  endif()
+  execute_process(COMMAND ${CMAKE_NM} --dynamic --defined-only ${HOLDFAST_JEMALLOC} OUTPUT_VARIABLE symbols ERROR_QUIET)
+  if(symbols MATCHES " aligned_alloc")
+    set(${result} ${HOLDFAST_JEMALLOC} PARENT_SCOPE)
+  endif()
 endfunction()
