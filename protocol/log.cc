@@ -111,7 +111,7 @@ std::optional<ReadError> Log::Reader::refuse(Position from, Position to) const {
   }
   const Position missing = image.first_missing(from);
   if (missing > to) return std::nullopt;
-  if (image.find(missing) != nullptr) {
+  if (image.runs().find(missing) != nullptr) {
     tracer.reach(Point::kReadPending);
     return ReadError{Kind::kPending, missing};
   }

@@ -579,8 +579,8 @@ void Node::on_implicit_promise(Ballot ballot) {
   elector_.on_implicit_promise(ballot);
 }
 
-void Node::on_learned(const Action& action) {
-  coordinator_.on_learned(action.position);
+void Node::on_learned(Position last) {
+  coordinator_.on_learned(last);
 }
 
 // Every count of replies starts again, because replies given under two member lists are not a
@@ -622,7 +622,7 @@ WriteBatch initial_batch(const NodeOptions& options,
   if (random)
     batch.metadata->founding = {options.self, *random, options.membership.founders().quorum()};
   if (auto tombstone = tombstone_for(Begin{first, std::nullopt}, Begin{})) {
-    batch.actions.push_back(std::move(*tombstone));
+    batch.actions.emplace_back(std::move(*tombstone));
   }
   return batch;
 }

@@ -332,7 +332,7 @@ class Node final : public Process, private ReplicaListener, private StateWatch {
 
   void on_own_answer(RequestId request, Message reply) override;
   void on_implicit_promise(Ballot ballot) override;
-  void on_learned(const Action& action) override;
+  void on_learned(Position last) override;
   void on_members_changed() override;
   void on_store_failed(const StoreError& error) override;
 

@@ -23,27 +23,20 @@ void LogImage::add_state(StateHash& hash) const {
     hash.add(run.first);
     hash.add(run.last);
   }
-  hash.add(entries_.size());
-  for (auto at = entries_.first_from({}); at; at = entries_.first_from(at->next())) {
-    const Entry& entry = *entries_.find(*at);
-    add_to(hash, entry.action);
-    hash.add(std::uint64_t{entry.durable});
+  add_to(hash, entries_);
+  for (const Interval& run : cached_.list()) {
+    hash.add(run.first);
+    hash.add(run.last);
   }
-  for (const Position p : cached_)
-    hash.add(p);
 }
 
 void CommitQueue::add_state(StateHash& hash) const {
   hash.add(std::uint64_t{metadata_.has_value()});
   if (metadata_) add_to(hash, *metadata_);
-  const std::vector<Action> records = in_order(records_);
-  hash.add(records.size());
-  for (const Action& record : records)
-    add_to(hash, record);
+  add_to(hash, records_);
   hash.add(lazy_positions_.used());
   hash.add(lazy_bytes_.used());
-  for (const Action& record : in_order(apart_))
-    add_to(hash, record);
+  add_to(hash, apart_);
   hash.add(std::uint64_t{wanted_} << 2 | std::uint64_t{in_flight_} << 1 | std::uint64_t{dead_});
   hash.add(next_ - durable_);
   if (count_ != 0) hash.add(count_ << 1 | std::uint64_t{is_counted_});
@@ -53,10 +46,10 @@ void CommitQueue::add_state(StateHash& hash) const {
     hash.add(held.name);
   }
   if (!job_) return;
-  for (const Action& record : job_->apart.actions)
+  for (const RecordRun& record : job_->apart.actions)
     add_to(hash, record);
   if (job_->batch.metadata) add_to(hash, *job_->batch.metadata);
-  for (const Action& record : job_->batch.actions)
+  for (const RecordRun& record : job_->batch.actions)
     add_to(hash, record);
 }
 
@@ -141,11 +134,15 @@ void Coordinator::add_state(StateHash& hash) const {
     hash.add(slot.deadline);
     hash.add(slot.resend_at);
     hash.add(slot.resend);
-    add_to(hash, slot.pending->value);
+    add_to(hash, slot.pending->run);
   }
   hash.add(queue_.size());
-  for (const auto& pending : queue_)
-    add_to(hash, pending->value);
+  for (const auto& pending : queue_) {
+    add_to(hash, pending->run);
+    hash.add(pending->time.ms << 1 | std::uint64_t{pending->time.is_unsure});
+    for (const auto& [bytes, key] : pending->joined)
+      add_to(hash, Value::append(bytes, key));
+  }
 }
 
 // Returns true if `reply` can have no effect, because all writes that it answers are already
@@ -334,11 +331,6 @@ bool Replica::knows_all_to(Position p, Losses losses) const {
   for (Position each = image_.begin().position; each <= p; each = each.next())
     if (!knows(each, losses)) return false;
   return true;
-}
-
-bool LogImage::is_durable(Position p) const {
-  const Entry* const entry = entries_.find(p);
-  return entry == nullptr ? learned(p) : entry->durable;
 }
 
 }  // namespace holdfast

@@ -63,7 +63,7 @@ class LogReplay {
     for (auto at = open_.begin(); at != open_.end() && at->first < mark_;) {
       Action& vote = at->second.action;
       vote.learned = vote.value && !at->second.is_alone;
-      if (vote.learned) learned.actions.push_back(vote);
+      if (vote.learned) learned.actions.emplace_back(vote);
       at = vote.learned ? open_.erase(at) : std::next(at);
     }
     learned_->apply(learned, mark_);
@@ -90,7 +90,7 @@ class LogReplay {
     bool is_in_log = false;
   };
 
-  void take_record(std::vector<Action>& learned) {
+  void take_record(std::vector<RecordRun>& learned) {
     if (const auto* const metadata = std::get_if<Metadata>(&record_.other)) {
       metadata_ = *metadata;
       count_ = std::max(count_, metadata->count);
@@ -106,7 +106,7 @@ class LogReplay {
       const Position position = action.position;
       if (action.learned) {
         open_.erase(position);
-        learned.push_back(std::move(action));
+        learned.emplace_back(std::move(action));
       } else if (!learned_->is_learned(position)) {
         open_[position] = {std::move(action), record_.mark.alone, true};
       }

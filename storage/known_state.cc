@@ -132,8 +132,9 @@ StoreResult<std::string> read_sealed(leveldb::Env& env,
   return std::string(sealed.substr(first_line.size()));
 }
 
-void StateOutline::add_open(const Action& record) {
-  open.add(record.position);
+void StateOutline::add_open(const RecordRun& run) {
+  const Action& record = run.first;
+  open.add(record.position, run.last());
   if (record.value && (record.value->type == ValueType::kTruncate || record.value->tombstone))
     state.unlearned.push_back(record);
 }
@@ -154,20 +155,21 @@ std::optional<Begin> begin_made_by(const Action& action) {
 
 StateTracker::StateTracker(KnownState state) : state_(std::move(state)) {
   for (Action& action : std::exchange(state_.unlearned, {}))
-    unlearned_.set(action.position, action);
+    unlearned_.set(std::move(action));
 }
 
 void StateTracker::apply(const WriteBatch& batch, Position learned_below) {
   state_.learned_below = learned_below;
   if (batch.metadata) state_.metadata = *batch.metadata;
   state_.metadata.count = std::max(state_.metadata.count, batch.count);
-  for (const Action& action : batch.actions) {
+  for (const RecordRun& run : batch.actions) {
+    const Action& action = run.first;
     if (!action.learned) {
-      unlearned_.emplace(action.position, action);
+      unlearned_.set(run);
       continue;
     }
-    unlearned_.erase(action.position);
-    state_.learned.add(action.position);
+    unlearned_.erase(action.position, run.last());
+    state_.learned.add(action.position, run.last());
     if (action.value->type == ValueType::kAppend) continue;
     if (const auto begin = begin_made_by(action); begin > state_.begin) state_.begin = *begin;
   }
@@ -178,14 +180,13 @@ void StateTracker::apply(const WriteBatch& batch, Position learned_below) {
 
 KnownState StateTracker::state() const {
   KnownState state = state_;
-  unlearned_.for_each(
-      {}, Position::max(), [&](const Action& action) { state.unlearned.push_back(action); });
+  unlearned_.for_each([&](const RecordRun& run) { run.copy_to(state.unlearned); });
   return state;
 }
 
 StateOutline StateTracker::outline() const {
   StateOutline outline{.state = state_};
-  unlearned_.for_each({}, Position::max(), [&](const Action& action) { outline.add_open(action); });
+  unlearned_.for_each([&](const RecordRun& run) { outline.add_open(run); });
   return outline;
 }
 

@@ -11,8 +11,8 @@
 
 #include <leveldb/env.h>
 
-#include "protocol/model/position_map.h"
 #include "protocol/model/replica_store.h"
+#include "protocol/model/run_map.h"
 
 #include "storage/files/log_file.h"
 
@@ -49,7 +49,7 @@ struct StateOutline {
   KnownState state{};
   IntervalSet open{};
 
-  void add_open(const Action& record);
+  void add_open(const RecordRun& run);
 };
 
 // Returns the beginning of the log according to `action`, if that is a learned truncation.
@@ -75,7 +75,7 @@ class StateTracker {
  private:
   // KnownState::unlearned is not kept here; those records are in `unlearned_`.
   KnownState state_;
-  PositionMap<Action> unlearned_;
+  RunMap unlearned_;
 };
 
 // encode_state() appends to `out`.  decode_state() returns nullopt if the bytes are malformed.

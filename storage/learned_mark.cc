@@ -6,16 +6,6 @@
 
 namespace holdfast::storage {
 
-LearnedMark::Vote::Vote(const Action& action)
-    : promised(action.promised),
-      performed(action.performed) {
-  if (!action.value) return;
-  key = action.value->key;
-  stamp = action.value->stamp;
-  checksum = action.value->checksum;
-  if (!checksum) other = std::make_unique<const Value>(*action.value);
-}
-
 void LearnedMark::restore(const std::vector<Action>& votes,
                           const std::vector<Action>& whole,
                           std::optional<Position> end,
@@ -26,29 +16,29 @@ void LearnedMark::restore(const std::vector<Action>& votes,
   // gets a placeholder without a value.  Until a truncated vote is erased, the mark (the position
   // below which all stored votes are chosen) cannot pass it.
   for (const Action& vote : votes)
-    votes_.emplace(vote.position, Action{.position = vote.position});
+    votes_.set(Action{.position = vote.position});
   for (const Action& action : whole)
-    if (votes_.find(action.position) != nullptr) votes_.emplace(action.position, action);
+    if (votes_.find(action.position) != nullptr) votes_.set(action);
   end_ = end;
   below_ = below;
   durable_below_ = below.value;
 }
 
-// Returns true if `action` equals the stored vote at its position, apart from the flag `learned`.
-bool LearnedMark::confirms_vote(const Action& action) const {
+// Returns true if `run` equals the stored votes at its positions, apart from the flag `learned`.
+bool LearnedMark::confirms_vote(const RecordRun& run) {
+  const Action& action = run.first;
   HOLDFAST_REQUIRE(action.value.has_value(), action.position);
-  const Vote* const vote = votes_.find(action.position);
-  const Value& value = *action.value;
-  if (vote == nullptr || vote->promised != action.promised || vote->performed != action.performed ||
-      vote->checksum != value.checksum) {
-    return false;
-  }
-  if (value.checksum) return vote->key == value.key && vote->stamp == value.stamp;
-  return vote->other && *vote->other == value && vote->other->begin_at == value.begin_at;
+  if (!run.encoded) votes_.dissolve(action.position, action.position);
+  const RecordRun* const stored = votes_.find(action.position);
+  if (stored == nullptr || !have_same_entries(stored->encoded, run.encoded)) return false;
+  const Action& vote = stored->first;
+  return vote.promised == action.promised && vote.performed == action.performed &&
+         vote.value == action.value && vote.value->checksum == action.value->checksum &&
+         vote.value->begin_at == action.value->begin_at;
 }
 
 Position LearnedMark::first_vote_or_end() const {
-  if (const auto first = votes_.first_from({})) return *first;
+  if (const RecordRun* const run = votes_.first_from({})) return run->first.position;
   return end_ ? end_->next() : Position{0};
 }
 
@@ -59,19 +49,20 @@ const std::vector<LearnedMark::Written>& LearnedMark::plan(const WriteBatch& bat
   confirmed_.clear();
   needs_note_ = false;
   const std::optional<Position> end_before = end_;
-  for (const Action& action : batch.actions) {
-    const bool confirmed = action.learned && confirms_vote(action);
+  for (const RecordRun& run : batch.actions) {
+    const Action& action = run.first;
+    const bool confirmed = action.learned && confirms_vote(run);
     if (confirmed) {
-      confirmed_.push_back(&action);
+      confirmed_.push_back(&run);
     } else {
-      written_.push_back({&action, {.alone = !action.learned && action.position < below_}});
+      written_.push_back({&run, {.alone = !action.learned && action.position < below_}});
     }
     if (action.learned) {
-      votes_.erase(action.position);
+      votes_.erase(action.position, run.last());
     } else if (action.position >= below_) {
-      votes_.emplace(action.position, action);
+      votes_.set(run);
     }
-    end_ = std::max(end_.value_or(action.position), action.position);
+    end_ = std::max(end_.value_or(run.last()), run.last());
   }
   below_ = std::max(below_, first_vote_or_end());
   HOLDFAST_CHECK(below_ <= (end_ ? end_->next() : Position{0}), below_);
@@ -79,22 +70,22 @@ const std::vector<LearnedMark::Written>& LearnedMark::plan(const WriteBatch& bat
   bool carries = false;
   std::optional<Position> carrier;
   for (const Written& one : written_)
-    carrier = std::max(carrier.value_or(one.action->position), one.action->position);
+    carrier = std::max(carrier.value_or(one.run->last()), one.run->last());
   // `confirmed_` has the stored votes that are now known to be chosen.  Those that the mark does
   // not cover are written again.  For the others, a record at or above them carries the mark, or
   // else a note does.
-  for (const Action* const action : confirmed_) {
-    if (action->position >= below_) {
-      written_.push_back({action, {}});
-    } else if (action->position <= carrier) {
+  for (const RecordRun* const run : confirmed_) {
+    if (run->last() >= below_) {
+      written_.push_back({run, {}});
+    } else if (run->last() <= carrier) {
       carries = true;
     } else {
       needs_note_ = true;
     }
   }
   for (Written& one : written_) {
-    const Position p = one.action->position;
-    const bool replaces = end_before && p <= *end_before;
+    const Position p = one.run->last();
+    const bool replaces = end_before && one.run->first.position <= *end_before;
     if (replaces || (carries && p == *carrier)) one.mark.learned_below = std::min(below_, p.next());
   }
   // A batch with actions must write something: at least one record, or else a note (a small
@@ -103,8 +94,8 @@ const std::vector<LearnedMark::Written>& LearnedMark::plan(const WriteBatch& bat
   // `batch.count` numbers the directory's synced batches, so that an older copy can be recognised.
   // Only the highest record stores it.  It cannot get lost, because a batch that replaces or
   // truncates this record has a count that is at least as high.
-  const auto highest = std::ranges::max_element(
-      written_, {}, [](const Written& one) { return one.action->position; });
+  const auto highest =
+      std::ranges::max_element(written_, {}, [](const Written& one) { return one.run->last(); });
   if (highest != written_.end()) highest->mark.count = batch.count;
   return written_;
 }

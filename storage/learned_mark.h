@@ -19,13 +19,12 @@
 
 #include <atomic>
 #include <cstdint>
-#include <memory>
 #include <optional>
 #include <vector>
 
 #include "protocol/codec/codec.h"
-#include "protocol/model/position_map.h"
 #include "protocol/model/replica_store.h"
+#include "protocol/model/run_map.h"
 
 namespace holdfast::storage {
 
@@ -44,16 +43,16 @@ class LearnedMark {
                std::optional<Position> end,
                Position below);
 
-  // One record that must be written: its contents (`action`), and the mark to store with them.
+  // A run that must be written, and the mark to store with it.
   struct Written {
-    const Action* action;
+    const RecordRun* run;
     RecordMark mark;
   };
 
-  // Returns the records that must be written for `batch`.  An action (the new state of one
-  // position) is left out if it only declares a stored vote to be learned, and a mark in the result
-  // covers that vote.  The result is valid until the next call.  Call became_durable() once the
-  // batch is durable.  `first` is a position below which the store has no records.
+  // Returns the runs that must be written for `batch`.  A run is left out if it only declares
+  // stored votes to be learned, and a mark in the result covers these votes.  The result is valid
+  // until the next call.  Call became_durable() once the batch is durable.  `first` is a position
+  // below which the store has no records.
   // No record is written only to carry the mark; needs_note() says if a note must carry it.
   const std::vector<Written>& plan(const WriteBatch& batch, Position first);
   void became_durable();
@@ -73,31 +72,17 @@ class LearnedMark {
   void check_state() const;
 
  private:
-  // The fields that distinguish a stored vote from any other.  For an append, the checksum stands
-  // for the payload.
-  struct Vote {
-    explicit Vote(const Action& action);
-
-    Ballot promised;
-    Ballot performed;
-    IdempotencyKey key;
-    Stamp stamp;
-    std::optional<std::uint64_t> checksum;
-    // The value, if it has no checksum.
-    std::unique_ptr<const Value> other;
-  };
-
-  bool confirms_vote(const Action& action) const;
+  bool confirms_vote(const RecordRun& run);
   Position first_vote_or_end() const;
 
   // The stored votes that no mark covers yet.
-  PositionMap<Vote> votes_;
+  RunMap votes_;
   std::optional<Position> end_;
   // The highest mark so far, including that of the batch being written.
   Position below_;
   bool needs_note_ = false;
   std::vector<Written> written_;
-  std::vector<const Action*> confirmed_;
+  std::vector<const RecordRun*> confirmed_;
 
   std::atomic<std::uint64_t> durable_below_ = 0;
 };

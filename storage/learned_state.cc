@@ -27,15 +27,20 @@ void LearnedState::raise_begin(const Action& action, Position begin) {
   if (begin > Position{0}) state_.learned.remove({0}, begin.previous());
 }
 
-void LearnedState::add(const Action& action) {
+void LearnedState::add(const RecordRun& run) {
+  const Action& action = run.first;
   HOLDFAST_REQUIRE(action.value.has_value(), action.position);
   const Value& value = *action.value;
-  if (action.position >= begin().position && !state_.learned.contains(action.position)) {
-    state_.learned.add(action.position);
-    if (value.key != IdempotencyKey{}) keys_.add(action.position, value.key);
+  const auto known = state_.learned.first_from(action.position);
+  if (action.position >= begin().position && (!known || *known > run.last())) {
+    state_.learned.add(action.position, run.last());
+    run.add_keys_to(keys_);
+  } else if (run.encoded) {
+    for (Action& record : run.records())
+      add(std::move(record));
   }
   state_.filled.note(action);
-  state_.last_stamp.note(action.position, value.stamp);
+  run.add_stamp_to(state_.last_stamp);
   if (value.type == ValueType::kAppend) return;
   // `last_stamp` holds the time and cumulative size of the newest entry.  It is cleared if a
   // tombstone (a NOP that stands for a truncated prefix) replaces that entry.

@@ -13,8 +13,8 @@ class LearnedState {
   // Keeps the idempotency keys of at least the last `key_positions` positions.
   explicit LearnedState(std::size_t key_positions, StoreSummary summary = {});
 
-  // Records may come in any order, and more than once.  Requires: action.learned.
-  void add(const Action& action);
+  // Records may come in any order, and more than once.  Requires: they are learned.
+  void add(const RecordRun& run);
 
   const Begin& begin() const { return state_.begin; }
 

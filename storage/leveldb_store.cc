@@ -272,8 +272,8 @@ StoreResult<void> LevelDbStore::write(const WriteBatch& batch) {
   }
   learned_.became_durable();
   known_->after_write(batch, learned_.below());
-  for (const Action& action : batch.actions)
-    lower_erase_from(action.position);
+  for (const RecordRun& run : batch.actions)
+    lower_erase_from(run.first.position);
   maybe(known_->save_if_due().ok());
   return {};
 }

@@ -57,7 +57,7 @@ StoreResult<void> MemoryStore::write(const WriteBatch& batch) {
   HOLDFAST_REQUIRE(opened_ && !batch.empty());
   if (batch.metadata) image_.metadata_ = batch.metadata;
   if (batch.count != 0) image_.metadata_.value().count = batch.count;
-  for (const Action& action : batch.actions) {
+  for (const Action& action : batch.records()) {
     // The hint is the end of the map, because a write is nearly always at the highest position so
     // far.
     image_.records_.insert_or_assign(image_.records_.end(), action.position, action);

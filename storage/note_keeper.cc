@@ -36,10 +36,11 @@ void NoteKeeper::finish(const WriteBatch& batch,
                         leveldb::WriteBatch& out) {
   const Position begin = learned_.begin().position;
   bool has_tombstone = false;
-  for (const Action& action : batch.actions) {
+  for (const RecordRun& run : batch.actions) {
+    const Action& action = run.first;
     if (!action.learned) continue;
     HOLDFAST_REQUIRE(action.value.has_value(), action.position);
-    learned_.add(action);
+    learned_.add(run);
     has_tombstone |= action.value->tombstone;
   }
   unsummarized_bytes_ += out.ApproximateSize();

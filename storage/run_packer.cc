@@ -15,21 +15,26 @@ namespace {
 // many bytes to it, besides its payload.
 constexpr std::size_t kEntryBytes = 16;
 
-// Returns how many of the first actions in `rest` can be stored together in one record (a run) that
-// ends at the position `last` or below.
+std::size_t bytes_of(const RecordRun& run) {
+  return run.size() + run.count() * kEntryBytes;
+}
+
+// Returns how many of the first elements of `rest` can be stored together in one record that ends
+// at the position `last` or below.
 std::size_t run_length(std::span<const RunPacker::Written> rest,
                        Position last,
                        std::size_t bytes_max) {
   HOLDFAST_REQUIRE(!rest.empty());
-  std::size_t bytes = rest.front().action->value ? rest.front().action->value->size() : 0;
+  std::size_t bytes = bytes_of(*rest.front().run) - kEntryBytes;
   std::size_t count = 1;
   for (; count < rest.size(); ++count) {
-    const auto& [action, mark] = rest[count];
-    if (action->position > last || mark.alone != rest.front().mark.alone ||
-        !continues_run(*rest[count - 1].action, *action)) {
+    const auto& [run, mark] = rest[count];
+    const RecordRun& before = *rest[count - 1].run;
+    if (run->last() > last || mark.alone != rest.front().mark.alone ||
+        run->first.position != before.last().next() || !may_share_run(before.first, run->first)) {
       break;
     }
-    bytes += action->value->size() + kEntryBytes;
+    bytes += bytes_of(*run);
     if (bytes > bytes_max) break;
   }
   return count;
@@ -62,28 +67,30 @@ void RunPacker::put_value(Interval positions) {
 }
 
 void RunPacker::put_single(const Written& one) {
-  codec_.encode_record(*one.action, value_, one.mark);
-  put_value({one.action->position, one.action->position});
+  const Action& action = one.run->first;
+  HOLDFAST_REQUIRE(one.run->count() == 1, action.position);
+  codec_.encode_record(action, value_, one.mark);
+  put_value({action.position, action.position});
 }
 
 void RunPacker::put_together(std::span<const Written> run) {
   HOLDFAST_REQUIRE(!run.empty());
-  if (run.size() == 1) return put_single(run.front());
+  const Interval positions{run.front().run->first.position, run.back().run->last()};
+  if (positions.first == positions.last) return put_single(run.front());
   RecordMark all = run.front().mark;
-  actions_.clear();
-  for (const auto& [action, mark] : run) {
-    actions_.push_back(action);
+  runs_.clear();
+  for (const auto& [each, mark] : run) {
+    runs_.push_back(each);
     all.learned_below = std::max(all.learned_below, mark.learned_below);
     all.count = std::max(all.count, mark.count);
   }
-  HOLDFAST_CHECK(actions_.front()->position + (run.size() - 1) == actions_.back()->position);
-  codec_.encode_run(actions_, value_, all);
-  put_value({actions_.front()->position, actions_.back()->position});
+  codec_.encode_run(runs_, value_, all);
+  put_value(positions);
 }
 
 std::size_t RunPacker::put_new(std::span<const Written> rest) {
-  HOLDFAST_REQUIRE(!stored_.contains(rest.front().action->position));
-  const std::optional<Position> taken = stored_.first_from(rest.front().action->position);
+  const std::optional<Position> taken = stored_.first_from(rest.front().run->first.position);
+  HOLDFAST_REQUIRE(!taken || *taken > rest.front().run->last());
   const std::size_t count =
       run_length(rest, taken ? taken->previous() : Position::max(), run_bytes_);
   put_together(rest.first(count));
@@ -93,17 +100,18 @@ std::size_t RunPacker::put_new(std::span<const Written> rest) {
 std::size_t RunPacker::put_over(const StoredRecord& run,
                                 std::span<const Written> rest,
                                 Position bound) {
-  HOLDFAST_REQUIRE(!rest.empty() && run.positions.first <= rest.front().action->position);
+  HOLDFAST_REQUIRE(!rest.empty() && run.positions.first <= rest.front().run->first.position);
   if (run_length(rest, run.positions.last, SIZE_MAX) == run.actions.size()) {
     put_together(rest.first(run.actions.size()));
     return run.actions.size();
   }
   std::size_t count = 0;
   for (const Action& action : run.actions) {
-    if (count < rest.size() && rest[count].action->position == action.position) {
+    if (count < rest.size() && rest[count].run->first.position == action.position) {
       put_single(rest[count++]);
     } else if (action.position >= std::min(bound, run.positions.last)) {
-      Written kept{&action, run.mark};
+      const RecordRun record(action);
+      Written kept{&record, run.mark};
       kept.mark.learned_below = std::min(run.mark.learned_below, action.position.next());
       put_single(kept);
     }
@@ -111,8 +119,32 @@ std::size_t RunPacker::put_over(const StoredRecord& run,
   return count;
 }
 
-StoreResult<void> RunPacker::put(std::vector<Written> written, Position bound) {
-  const auto position = [](const Written& one) { return one.action->position; };
+// Returns `written`, with single records in the place of each run that is too large for one record,
+// or has a position that is stored already.  `singles` keeps these records.
+std::vector<RunPacker::Written> RunPacker::fitted(const std::vector<Written>& written,
+                                                  std::deque<RecordRun>& singles) const {
+  std::vector<Written> all;
+  all.reserve(written.size());
+  for (const auto& [run, mark] : written) {
+    const auto taken = run->encoded ? stored_.first_from(run->first.position) : std::nullopt;
+    if (!run->encoded || ((!taken || *taken > run->last()) && bytes_of(*run) <= run_bytes_)) {
+      all.push_back({run, mark});
+      continue;
+    }
+    for (Action& record : run->records()) {
+      RecordMark own = mark;
+      own.learned_below = std::min(mark.learned_below, record.position.next());
+      if (record.position != run->last()) own.count = 0;
+      all.push_back({&singles.emplace_back(std::move(record)), own});
+    }
+  }
+  return all;
+}
+
+StoreResult<void> RunPacker::put(const std::vector<Written>& runs, Position bound) {
+  std::deque<RecordRun> singles;
+  std::vector<Written> written = fitted(runs, singles);
+  const auto position = [](const Written& one) { return one.run->first.position; };
   if (!std::ranges::is_sorted(written, {}, position)) std::ranges::sort(written, {}, position);
   std::optional<RecordCursor> cursor;
   for (std::span<const Written> rest = written; !rest.empty();) {

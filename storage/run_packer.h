@@ -1,12 +1,12 @@
 #pragma once
 
-// Decides which actions of a batch share one record, which is called a *run*.  Two rules ensure
+// Decides which positions of a batch share one stored record, a *run*.  These two rules ensure
 // that no position is ever in two records:
 //   - A run is written only where no position has a record, or over a run with the same bounds.
 //   - Any other write into a run *dissolves* it into single records, in the same batch.
 
 #include <cstddef>
-#include <functional>
+#include <deque>
 #include <optional>
 #include <span>
 #include <string>
@@ -34,10 +34,12 @@ class RunPacker {
   // Adds the records for `written` to the LevelDB batch, as runs where the rules at the top of this
   // file allow them.  If a run is dissolved, its positions below `bound` are left out.  Fails if a
   // stored record cannot be read.
-  StoreResult<void> put(std::vector<Written> written, Position bound);
+  StoreResult<void> put(const std::vector<Written>& runs, Position bound);
 
  private:
-  // Each of these two puts the first actions of `rest`, and returns their number.
+  std::vector<Written> fitted(const std::vector<Written>& written,
+                              std::deque<RecordRun>& singles) const;
+  // Each of these two puts the first elements of `rest`, and returns their number.
   std::size_t put_new(std::span<const Written> rest);
   std::size_t put_over(const StoredRecord& run, std::span<const Written> rest, Position bound);
   void put_together(std::span<const Written> run);
@@ -52,7 +54,7 @@ class RunPacker {
   IntervalSet stored_;
   Codec codec_;
   std::string value_;
-  std::vector<const Action*> actions_;
+  std::vector<const RecordRun*> runs_;
 };
 
 }  // namespace holdfast::storage

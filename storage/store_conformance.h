@@ -94,8 +94,9 @@ TYPED_TEST_P(StoreConformance, WhatWasWrittenSurvivesPowerFailure) {
   EXPECT_EQ(this->restored_.first, Position{0});
   EXPECT_EQ(this->restored_.end, Position{5});
   EXPECT_EQ(this->restored_.learned.list(), (std::vector<Interval>{{{0}, {1}}}));
-  EXPECT_EQ(this->restored_.unlearned, (std::vector<Action>{batch.actions[2], batch.actions[3]}));
-  EXPECT_EQ(this->read(0, 9), batch.actions);
+  EXPECT_EQ(this->restored_.unlearned,
+            (std::vector<Action>{batch.records()[2], batch.records()[3]}));
+  EXPECT_EQ(this->read(0, 9), batch.records());
 }
 
 TYPED_TEST_P(StoreConformance, ARecordReplacesTheOneBefore) {

@@ -34,7 +34,7 @@ inline void write_old_records(leveldb::Env& env, const std::string& path, const 
     codec.encode_record(*batch.metadata, value);
     HOLDFAST_CHECK(db->Put(synced, std::string(kMetadataKey), value).ok());
   }
-  for (const Action& action : batch.actions) {
+  for (const Action& action : batch.records()) {
     codec.encode_record(action, value, RecordMark{.count = batch.count});
     HOLDFAST_CHECK(db->Put(synced, std::string(RecordKey(action.position).view()), value).ok());
   }

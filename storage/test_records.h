@@ -39,9 +39,9 @@ inline Value text(const std::string& bytes) {
   return Value::append(payload(bytes), {1, 2});
 }
 
-inline WriteBatch batch_of(std::vector<Action> actions) {
+inline WriteBatch batch_of(const std::vector<Action>& actions) {
   WriteBatch batch;
-  batch.actions = std::move(actions);
+  batch.actions.assign(actions.begin(), actions.end());
   return batch;
 }
 

@@ -250,7 +250,7 @@ DurableState::Contents DurableState::Contents::of(const Restored& restored) {
 void DurableState::Contents::apply(const WriteBatch& batch) {
   if (batch.metadata) metadata = *batch.metadata;
   if (batch.count != 0) metadata.count = batch.count;
-  for (const Action& action : batch.actions) {
+  for (const Action& action : batch.records()) {
     if (!action.learned) {
       votes.insert_or_assign(votes.end(), action.position, action);
       continue;

@@ -14,7 +14,7 @@ class AppendPack {
  public:
   // The limits of one request.  A request is answered only as a whole, so it is kept small enough
   // that several fit among the appends that the coordinator has in flight.
-  static constexpr std::size_t kEntries = 64;
+  static constexpr std::size_t kEntries = AppendRequest::kEntriesMax;
   static constexpr std::size_t kBytes = 128 << 10;
 
   // `bytes_max` limits the total size of the entries, including the overhead of each added one.

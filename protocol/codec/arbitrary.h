@@ -342,10 +342,9 @@ inline bool same(const PromiseReply& a, const PromiseReply& b) {
 }
 
 inline bool same(const WriteRequest& a, const WriteRequest& b) {
-  if (a.rest.size() != b.rest.size()) return false;
-  for (std::size_t i = 0; i < a.rest.size(); ++i)
-    if (!same(a.rest[i], b.rest[i])) return false;
-  return a.ballot == b.ballot && a.position == b.position && same(a.value, b.value);
+  const auto is_same = [](const Value& x, const Value& y) { return same(x, y); };
+  return a.ballot == b.ballot && a.position == b.position &&
+         std::ranges::equal(a.values(), b.values(), is_same);
 }
 
 inline bool same(const WriteReply& a, const WriteReply& b) {

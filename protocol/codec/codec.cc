@@ -211,21 +211,23 @@ tl::expected<Record, CodecError> Codec::outline_record(std::string_view bytes, R
   return scratch_->parse_record(bytes, codec::Payloads::kDrop, mark);
 }
 
-void Codec::encode_run(std::span<const Action* const> actions,
+void Codec::encode_run(std::span<const RecordRun* const> runs,
                        std::string& out,
                        const RecordMark& mark) {
-  HOLDFAST_REQUIRE(!actions.empty() && mark.learned_below <= actions.back()->position.next());
+  HOLDFAST_REQUIRE(!runs.empty() && mark.learned_below <= runs.back()->last().next());
   log::Record& record = scratch_->record;
   record.Clear();
   record.set_type(log::Record::RUN);
-  codec::print_ballots(*actions.front(), *record.mutable_run());
+  codec::print_ballots(runs.front()->first, *record.mutable_run());
   print_record_mark(mark, record);
   serialize(record, out, 0);
   // To avoid a copy, the entries are written directly into `out` as a second field `run`, which a
   // parser merges with the first.
   const std::size_t run = begin_field(log::Record::kRunFieldNumber, out);
   const std::size_t entries = begin_field(log::Run::kEntriesFieldNumber, out);
-  codec::print_entries(actions, out);
+  RunWriter writer(out);
+  for (const RecordRun* const each : runs)
+    each->write_to(writer);
   end_field(entries, out);
   end_field(run, out);
 }

@@ -100,9 +100,9 @@ class Codec {
   tl::expected<Record, CodecError> outline_record(std::string_view bytes,
                                                   RecordMark* mark = nullptr);
 
-  // Encodes several actions as one record, called a run.  Requires: continues_run() is true for
-  // each action and the one after it.
-  void encode_run(std::span<const Action* const> actions, std::string& out, const RecordMark& mark);
+  // Encodes several positions as one record.  Requires: the runs follow each other without a gap,
+  // and may_share_run() is true for their first records.
+  void encode_run(std::span<const RecordRun* const> runs, std::string& out, const RecordMark& mark);
 
   // Returns true if `record` is a run.  A run needs decode_run(), because decode_record() refuses
   // it.

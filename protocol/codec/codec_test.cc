@@ -331,7 +331,8 @@ RC_GTEST_PROP(Runs,
   const Action two = learned_action({6}, {1}, mesos_append("two"));
   Codec codec;
   std::string record;
-  codec.encode_run(std::array{&one, &two}, record, {.learned_below = {6}});
+  const std::array<holdfast::RecordRun, 2> runs{one, two};
+  codec.encode_run(std::array{&runs[0], &runs[1]}, record, {.learned_below = {6}});
   std::vector<Action> read;
   RecordMark mark;
   RC_ASSERT(codec.decode_run(record, {}, read, mark).has_value());

@@ -173,17 +173,20 @@ void print_body(const PromiseReply& m, wire::Envelope& envelope) {
 }
 
 void print_body(const WriteRequest& m, wire::Envelope& envelope) {
-  HOLDFAST_REQUIRE(m.rest.size() < WriteRequest::kPositionsMax, m.rest.size());
-  HOLDFAST_REQUIRE(m.rest.size() <= Position::max().value - m.position.value, m.position);
+  HOLDFAST_REQUIRE(m.count() <= WriteRequest::kPositionsMax, m.count());
+  HOLDFAST_REQUIRE(m.count() - 1 <= Position::max().value - m.position.value, m.position);
+  HOLDFAST_REQUIRE(!m.encoded || m.rest.empty(), m.position);
   wire::WriteRequest& out = *envelope.mutable_write_request();
   out.set_ballot(m.ballot.value);
   out.set_position(m.position.value);
   const auto is_append = [](const Value& value) { return value.type == ValueType::kAppend; };
   if (is_append(m.value) && std::ranges::all_of(m.rest, is_append)) {
     out.set_type(log::Action::APPEND);
+    if (m.encoded) return out.set_run(m.encoded->bytes);
     RunWriter run(*out.mutable_run());
-    for (std::size_t i = 0; i <= m.rest.size(); ++i)
-      run.add(RunEntry::of(m.position + i, m.at(i)));
+    run.add(RunEntry::of(m.position, m.value));
+    for (std::size_t i = 0; i < m.rest.size(); ++i)
+      run.add(RunEntry::of(m.position + (i + 1), m.rest[i]));
     return;
   }
   print_value(m.value, out);

@@ -22,9 +22,7 @@ void print(const StoreSummary& summary, log::Summary& out);
 void print(const Envelope& envelope, wire::Envelope& out);
 void print(const LineMessage& message, wire::LineMessage& out);
 
-// These two print a run in two parts: the ballots that all its actions share, and the entries.
-// print_entries() appends to `out`, which need not be empty.
+// Prints only what all records of a run share.
 void print_ballots(const Action& first, log::Run& out);
-void print_entries(std::span<const Action* const> run, std::string& out);
 
 }  // namespace holdfast::codec

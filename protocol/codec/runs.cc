@@ -26,19 +26,15 @@ void add_intervals(Numbers& out, const IntervalSet& set) {
 
 void print(std::span<const Action* const> run, log::Run& out) {
   print_ballots(*run.front(), out);
-  print_entries(run, *out.mutable_entries());
+  RunWriter writer(*out.mutable_entries());
+  for (const Action* const action : run)
+    writer.add(RunEntry::of(action->position, *action->value));
 }
 
 void print_ballots(const Action& first, log::Run& out) {
   out.set_promised(first.promised.value);
   out.set_performed(first.performed.value);
   if (first.learned) out.set_learned(true);
-}
-
-void print_entries(std::span<const Action* const> run, std::string& out) {
-  RunWriter writer(out);
-  for (const Action* const action : run)
-    writer.add(RunEntry::of(action->position, *action->value));
 }
 
 bool Parser::run(const log::Run& in, Interval& positions, std::vector<Action>& out) {
@@ -90,16 +86,19 @@ bool Parser::write_run(const wire::WriteRequest& in, WriteRequest& out) {
     return fail(kWhere, "run", "comes with other values");
   }
   RunReader reader(in.run());
-  std::size_t count = 0;
+  EncodedRun run;
   while (const RunEntry* const entry = reader.next()) {
-    if (entry->position.value != out.position.value + count || count == WriteRequest::kPositionsMax)
+    if (entry->position.value != out.position.value + run.count ||
+        run.count == WriteRequest::kPositionsMax)
       return fail(kWhere, "run", "has other positions, or too many");
-    if (count == 1)
-      out.rest.reserve(
-          std::min(in.run().size() / (entry->bytes.size() + 1), WriteRequest::kPositionsMax));
-    entry->fill(count++ == 0 ? out.value : out.rest.emplace_back(), entry->copy_bytes());
+    if (run.count == 0) entry->fill(out.value, entry->copy_bytes());
+    run.note(*entry);
   }
-  return (reader.is_complete() && count > 0) || fail(kWhere, "run", "is malformed");
+  if (!reader.is_complete() || run.count == 0) return fail(kWhere, "run", "is malformed");
+  if (run.count == 1) return true;
+  run.bytes = in.run();
+  out.encoded = std::make_shared<const EncodedRun>(std::move(run));
+  return true;
 }
 
 void print(const StoreNote& note, log::Note& out) {

@@ -22,6 +22,8 @@ namespace holdfast {
   X(kLongBytes, "long_bytes", 64, 4096, "a catch-up with such a reply is long")                \
   X(kCopyRequests, "copy_requests", 1, 4, "requests in one round of a long catch-up")          \
   X(kWindowBytes, "window_bytes", 512, 16'384, "smallest window that follows the links")       \
+  X(kNearWindow, "near_window", 2, 32, "window between members that are near each other")      \
+  X(kRunBytes, "run_bytes", 192, 4096, "bytes of a run in memory")                             \
   X(kFollowerBatch, "follower_batch", 1, 8, "positions in a follower's batch")                 \
   X(kBarriers, "barriers", 4, 8, "barriers that a member runs for listeners at once")          \
   X(kRepeatedEntry, "repeated_entry_bytes", 16, 512, "a listener compares it by its hash")     \

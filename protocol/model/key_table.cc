@@ -32,12 +32,17 @@ void KeyTable::add(Position p, IdempotencyKey key) {
   insert({p, key});
 }
 
+void KeyTable::add(const KeyedPosition& span) {
+  const auto& [first, key, count] = span;
+  if (highest_upto({key.client, key.sequence + (count - 1)}) < key) return insert(span);
+  for (std::uint64_t i = 0; i < count; ++i)
+    add(first + i, {key.client, key.sequence + i});
+}
+
 void KeyTable::restore(const std::vector<KeyedPosition>& spans, Position complete_from) {
   complete_from_ = complete_from;
-  // A span of one key goes through add(), which handles a key that is already in the table, because
-  // a store that lists its keys one by one may list a key twice.
   for (const KeyedPosition& span : spans)
-    span.count == 1 ? add(span.position, span.key) : insert(span);
+    add(span);
 }
 
 void KeyTable::insert(const KeyedPosition& span) {

@@ -37,6 +37,9 @@ class KeyTable {
   // which means no key.
   void add(Position p, IdempotencyKey key);
 
+  // Like add() for each key of `span`.
+  void add(const KeyedPosition& span);
+
   // Takes over what spans() and complete_from() of another table have returned.  Requires: nothing
   // was added before.
   void restore(const std::vector<KeyedPosition>& spans, Position complete_from);

@@ -18,6 +18,7 @@
 #include "protocol/model/founding.h"
 #include "protocol/model/incarnations.h"
 #include "protocol/model/lineage.h"
+#include "protocol/model/record_run.h"
 #include "protocol/model/types.h"
 #include "protocol/model/watermark.h"
 
@@ -90,11 +91,21 @@ struct WriteRequest {
   Value value;
   // The values for the positions that follow `position`, in order.
   std::vector<Value> rest{};
+  // In the place of `rest`: all values, including the first, as a run of appends.
+  EncodedRunPtr encoded{};
 
-  Position last() const { return position + rest.size(); }
+  std::uint64_t count() const { return encoded ? encoded->count : rest.size() + 1; }
 
-  // Returns the value for position + `offset`.
-  const Value& at(std::size_t offset) const { return offset == 0 ? value : rest[offset - 1]; }
+  Position last() const { return position + (count() - 1); }
+
+  // Returns the value of each position.
+  std::vector<Value> values() const {
+    std::vector<Value> all;
+    for (Action& record : RecordRun({.position = position, .value = value}, encoded).records())
+      all.push_back(std::move(*record.value));
+    all.insert(all.end(), rest.begin(), rest.end());
+    return all;
+  }
 };
 
 // Paxos phase 2b.

@@ -132,6 +132,10 @@ namespace holdfast {
   X(kCopyWindowGrows, "catch-up: more bytes are asked for at a time", true)                       \
   X(kScrubbed, "storage: a scrub has checked every record", true)                                 \
   X(kRunVoted, "acceptor: one decision votes for several positions", false)                       \
+  X(kRunSplitByWrite, "acceptor: a write to a part of a run dissolves it", false)                 \
+  X(kRunSplitByPromise, "acceptor: a promise for one position dissolves a run", false)            \
+  X(kRunSplitByMark, "learner: a chosen mark within a run dissolves it", false)                   \
+  X(kRunSplitByTruncation, "learner: a truncation within a run dissolves it", false)              \
   X(kLostAsked, "acceptor: a promise is asked for at a position that damage has destroyed", true) \
   X(kLostFromListener, "replica: a listener supplies an entry that damage has destroyed", true)   \
   X(kLostFetched, "replica: every position that damage has destroyed is on the disk again", true) \

@@ -20,6 +20,7 @@
 #include "protocol/model/key_table.h"
 #include "protocol/model/messages.h"
 #include "protocol/model/metadata.h"
+#include "protocol/model/record_run.h"
 
 namespace holdfast {
 
@@ -134,7 +135,7 @@ struct Restored {
 struct WriteBatch {
   std::optional<Metadata> metadata;
   // Complete records, at most one per position.  Each replaces the stored record of its position.
-  std::vector<Action> actions;
+  std::vector<RecordRun> actions;
   // A hint that the batch holds many consecutive records whose positions are far below those of
   // other batches, as when a member fetches old entries.  A store that keeps sorted files, such as
   // LevelDB, can put these records into files of their own, which then need no merging.
@@ -144,6 +145,14 @@ struct WriteBatch {
   std::uint64_t count = 0;
 
   bool empty() const { return !metadata && actions.empty(); }
+
+  // Returns the record of each position of `actions`.
+  std::vector<Action> records() const {
+    std::vector<Action> all;
+    for (const RecordRun& run : actions)
+      run.copy_to(all);
+    return all;
+  }
 };
 
 // The result of ReplicaStore::scrub().

@@ -36,6 +36,12 @@ void RunEntry::fill(Value& value, Payload payload) const {
   value.stamp = stamp;
 }
 
+std::uint64_t RunEntry::digest() const {
+  Value value;
+  fill(value, checksum ? nullptr : copy_bytes());
+  return value.digest();
+}
+
 void RunWriter::add(const RunEntry& entry) {
   HOLDFAST_REQUIRE(next_ <= entry.position && entry.position <= Position::max(), entry.position);
   std::array<char, RunEntry::kOverheadMax> head;
@@ -70,6 +76,16 @@ void RunWriter::add(const RunEntry& entry) {
   next_ = entry.position.next();
   key_ = entry.key;
   stamp_ = stamp;
+}
+
+// An entry's encoding depends only on the entry before it, so only the first is encoded again.
+void RunWriter::add_all(std::string_view run, const RunEntry& last) {
+  RunReader reader(run);
+  add(*reader.next());
+  out_.append(reader.unread());
+  next_ = last.position.next();
+  key_ = last.key;
+  stamp_ = last.stamp ? last.stamp : Stamp{};
 }
 
 inline std::uint64_t RunReader::number() {

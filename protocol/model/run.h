@@ -34,18 +34,25 @@ struct RunEntry {
 
   Payload copy_bytes() const { return std::make_shared<const std::string>(bytes); }
 
+  // See Value::digest().
+  std::uint64_t digest() const;
+
   bool operator==(const RunEntry&) const = default;
 };
+
+// Returns true if the two records differ in nothing but their positions and their entries.
+inline bool may_share_run(const Action& a, const Action& b) {
+  const auto is_append = [](const Action& each) {
+    return each.value && each.value->type == ValueType::kAppend;
+  };
+  return is_append(a) && is_append(b) && a.promised == b.promised && a.performed == b.performed &&
+         a.learned == b.learned;
+}
 
 // Returns true if `next` can directly follow `before` in one run, in a stored record or in the
 // reply to a fetch.
 inline bool continues_run(const Action& before, const Action& next) {
-  const auto is_append = [](const Action& a) {
-    return a.value && a.value->type == ValueType::kAppend;
-  };
-  return next.position == before.position.next() && is_append(before) && is_append(next) &&
-         next.promised == before.promised && next.performed == before.performed &&
-         next.learned == before.learned;
+  return next.position == before.position.next() && may_share_run(before, next);
 }
 
 class RunWriter {
@@ -55,6 +62,9 @@ class RunWriter {
 
   // Requires: positions ascend from call to call.
   void add(const RunEntry& entry);
+
+  // Adds all entries of the well-formed encoding `run`, whose last entry is `last`.
+  void add_all(std::string_view run, const RunEntry& last);
 
  private:
   std::string& out_;
@@ -73,6 +83,8 @@ class RunReader {
 
   // True if all bytes have been read as entries.
   bool is_complete() const { return rest_.empty() && !is_malformed_; }
+
+  std::string_view unread() const { return rest_; }
 
  private:
   std::uint64_t number();

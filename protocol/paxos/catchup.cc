@@ -406,12 +406,18 @@ bool CatchUp::take(const FetchRequest& request, FetchReply& reply) {
     replica.on_truncated(reply.begin);
     return is_kept(reply.begin.position.previous());
   }
-  bool learned = false;
-  for (const Action& action : reply.actions) {
+  const auto is_wanted = [&](const Action& action) {
     const bool inside = action.position >= request.from && action.position <= request.to;
-    if (!inside || !replica.image().missing(action.position)) continue;
-    replica.on_learned(action, Replica::Source::kFetched);
-    learned = learned || is_kept(action.position);
+    return inside && replica.image().missing(action.position);
+  };
+  bool learned = false;
+  for (auto first = reply.actions.begin(), end = first; end != reply.actions.end();) {
+    first = std::find_if(end, reply.actions.end(), is_wanted);
+    end = std::find_if_not(first, reply.actions.end(), is_wanted);
+    for (const RecordRun& run : runs_of({first, end})) {
+      replica.on_learned(run, Replica::Source::kFetched);
+      learned = learned || is_kept(run.last());
+    }
   }
   if (learned) w_.ports.tracer.reach(Point::kFetchLearns);
   return learned;

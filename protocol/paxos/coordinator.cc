@@ -39,7 +39,7 @@ ElectResult Coordinator::elect() {
   } campaigning(state_);
 
   HOLDFAST_CHECK(window_.empty() && queue_.empty(), window_.size(), queue_.size());
-  HOLDFAST_CHECK(unsent_ == 0 && keyed_.empty(), unsent_, keyed_.size());
+  HOLDFAST_CHECK(unsent_ == 0 && keyed_.empty(), unsent_, keyed_.spans());
   abandoned_ = Failure::kNone;
   asked_ = promised_ = false;
   const Ballot ballot = w_.ballots.next();
@@ -148,106 +148,6 @@ Failure Coordinator::settle(Ballot ballot, Position end) {
 
 // --- writing
 
-WriteResult Coordinator::append(std::uint64_t term,
-                                Payload bytes,
-                                IdempotencyKey key,
-                                EntryTime time) {
-  return await(start_append(term, {std::move(bytes), key}, time));
-}
-
-std::vector<WriteResult> Coordinator::append_many(std::uint64_t term,
-                                                  std::vector<KeyedEntry> entries,
-                                                  EntryTime time) {
-  std::vector<Started> started;
-  started.reserve(entries.size());
-  for (KeyedEntry& entry : entries)
-    started.push_back(start_append(term, std::move(entry), time));
-  std::vector<WriteResult> results;
-  results.reserve(entries.size());
-  for (const Started& each : started)
-    results.push_back(await(each));
-  return results;
-}
-
-Coordinator::Started Coordinator::start_append(std::uint64_t term,
-                                               KeyedEntry entry,
-                                               EntryTime time) {
-  auto& [bytes, key] = entry;
-  HOLDFAST_REQUIRE(bytes != nullptr);
-  if (bytes->size() > w_.options.entry_bytes_max) {
-    w_.ports.tracer.reach(Point::kAppendTooLarge);
-    return WriteResult{.outcome = Outcome::kFailed, .failure = Failure::kTooLarge};
-  }
-  Value value = Value::append(std::move(bytes), key);
-  value.stamp.time_ms = time.ms;
-  // A time is unsure if no quorum of clocks agreed on it.  Position::max() only flags that here,
-  // and stamp() replaces it once the entry has a position.
-  if (time.is_unsure) value.stamp.unsure_from = Position::max();
-  return start(term, std::move(value));
-}
-
-WriteResult Coordinator::truncate(std::uint64_t term, Position to) {
-  if (elected() && term == term_ &&
-      (to < w_.replica.image().begin().position || to > acknowledged_.next())) {
-    w_.ports.tracer.reach(Point::kTruncateInvalid);
-    return {.outcome = Outcome::kFailed, .failure = Failure::kBadTruncate};
-  }
-  return write(term, Value::truncate(to));
-}
-
-Coordinator::Started Coordinator::start(std::uint64_t term, Value&& value) {
-  if (!elected() || term != term_) return not_elected(term);
-  const IdempotencyKey key = value.key;
-  if (key != IdempotencyKey{}) {
-    if (const auto known = w_.replica.image().keys().find(key)) {
-      w_.ports.tracer.reach(Point::kAppendKnown);
-      return UsedKey{.bytes = std::move(value.bytes), .position = *known};
-    }
-    if (const auto* const same = keyed_.find(key)) {
-      w_.ports.tracer.reach(Point::kAppendJoined);
-      if (*(*same)->value.bytes == *value.bytes) return *same;
-      return UsedKey{.bytes = std::move(value.bytes), .in_flight = *same};
-    }
-  }
-  if (retiring_) return WriteResult{.outcome = Outcome::kFailed, .failure = Failure::kHandedOver};
-  auto pending = std::make_shared<Pending>(w_.scheduler, std::move(value));
-  queue_.push_back(pending);
-  if (key != IdempotencyKey{}) keyed_.add(key, pending);
-  fill_window();
-  if (!queue_.empty()) w_.ports.tracer.reach(Point::kWindowQueued);
-  return pending;
-}
-
-// Each caller shares ownership of the Pending, because one caller's fiber may be cancelled here
-// while another caller waits for the same write.
-WriteResult Coordinator::await(const Started& started) {
-  if (const auto* const result = std::get_if<WriteResult>(&started)) return *result;
-  if (const auto* const used = std::get_if<UsedKey>(&started)) return compare(*used);
-  const auto& pending = std::get<std::shared_ptr<Pending>>(started);
-  pending->finished.await([&] { return pending->done; });
-  return pending->result;
-}
-
-// Answers an append whose key an earlier entry already has, by comparing the bytes of the two.  The
-// earlier entry is read from the log, so the answer is the same after a restart and at every
-// coordinator.  That entry is chosen, so the answer stays true if the term ends meanwhile.
-WriteResult Coordinator::compare(const UsedKey& used) {
-  if (used.in_flight) {
-    // The entry in flight has other bytes.  It may still fail, so the key counts as in use only
-    // once that entry is chosen.
-    const WriteResult first = await(used.in_flight);
-    return {Outcome::kFailed, first.ok() ? Failure::kKeyInUse : first.failure, first.position};
-  }
-  const Position at = used.position;
-  const auto is_truncated = [&] { return at < w_.replica.image().begin().position; };
-  std::vector<Action> found;
-  if (!is_truncated()) found = w_.replica.read_learned(at, at, 1).actions;
-  if (is_truncated() || found.empty() || found.front().value->tombstone)
-    return {Outcome::kUnknown, Failure::kTooOld, at};
-  if (*found.front().value->bytes != *used.bytes) return {Outcome::kFailed, Failure::kKeyInUse, at};
-  return {Outcome::kOk, Failure::kNone, at};
-}
-
 WriteResult Coordinator::not_elected(std::uint64_t term) const {
   WriteResult result{.outcome = Outcome::kFailed, .failure = Failure::kNotElected, .position = {}};
   if (term != 0) result.ended_by = term == term_ ? stepped_down_for_ : Failure::kRestarted;
@@ -274,42 +174,32 @@ void Coordinator::follow_links() {
   resend_delay_ = links.resend_delay();
 }
 
-bool Coordinator::has_room() const {
-  return window_.size() < limit_.positions && window_bytes_ < limit_.bytes;
+bool Coordinator::has_room(std::size_t positions) const {
+  const std::size_t used = window_end().value - acknowledged_.value;
+  return window_.empty() || (used + positions <= limit_.positions && window_bytes_ < limit_.bytes);
 }
 
 void Coordinator::fill_window() {
   // A coordinator whose own disk stalls can go on with the votes of other members, but only until
   // its unwritten entries reach the memory limit.
   if (changing_ || (w_.replica.overloaded() && !retiring_)) return;
-  while (state_ == State::kElected && !queue_.empty() && has_room()) {
+  while (state_ == State::kElected && !queue_.empty() && has_room(queue_.front()->count())) {
     put(std::move(queue_.front()));
     queue_.pop_front();
   }
 }
 
-// Gives an entry its stamp: its time and the log's cumulative size.  After the first stamped entry,
-// every entry is stamped.
-void Coordinator::stamp(Value& value, Position position) {
-  if (value.type != ValueType::kAppend) return;
-  if (stamp_ || value.stamp) {
-    stamp_ = stamp_.next(
-        value.stamp.time_ms, value.size(), value.stamp.is_unsure() ? position : Position{});
-  }
-  value.stamp = stamp_;
-}
-
 void Coordinator::put(std::shared_ptr<Pending> pending) {
-  HOLDFAST_REQUIRE(elected() && has_room(), window_.size());
+  HOLDFAST_REQUIRE(elected() && has_room(pending->count()), window_.size());
   Slot slot;
-  slot.position = acknowledged_ + (window_.size() + 1);
+  slot.position = window_end().next();
   slot.pending = std::move(pending);
   const Instant now = w_.scheduler.now();
   // The deadline is measured in `waited_`, the total time that the coordinator's background fiber
   // has slept.  One poll interval is added, because the fiber's current sleep began before this
   // write but will count in full.
   slot.deadline = waited_ + poll_interval() + w_.options.write_deadline;
-  window_bytes_ += slot.pending->value.size();
+  window_bytes_ += slot.pending->bytes;
   slot.resend = resend_delay_;
   if (w_.options.resend_round_trips != 0) {
     // A large write also needs time at the disks, which are assumed to take 10 MB a second.
@@ -318,20 +208,22 @@ void Coordinator::put(std::shared_ptr<Pending> pending) {
   }
   slot.sent_at = now;
   slot.resend_at = now + slot.resend;
-  stamp(slot.pending->value, slot.position);
+  place(*slot.pending, slot.position);
   record(EventKind::kProposed, slot);
   window_.push_back(std::move(slot));
   ++unsent_;
 }
 
 void Coordinator::record(EventKind kind, const Slot& slot) {
-  const Value& value = slot.pending->value;
-  if (value.bytes && w_.ports.tracer.extends_run(kind, slot.position.value)) return;
-  w_.ports.tracer.record(
-      kind, {slot.position.value, ballot_.value, event_flags(value, false), value.digest()});
+  const std::uint64_t flags = event_flags(slot.pending->value(), false);
+  slot.pending->run.trace(w_.ports.tracer, kind, [&](Position position, std::uint64_t digest) {
+    w_.ports.tracer.record(kind, {position.value, ballot_.value, flags, digest});
+  });
 }
 
 bool Coordinator::send_new() {
+  if (!queue_.empty()) fill_window();
+  if (!queue_.empty()) w_.ports.tracer.reach(Point::kWindowQueued);
   if (unsent_ == 0) return false;
   while (unsent_ > 0)
     send_run();
@@ -340,18 +232,17 @@ bool Coordinator::send_new() {
 
 // Returns a request for the slots from the index `from` to below `end`, or for as many of them as
 // fit into one frame.  The frame's size is limited, because the receiver would refuse a larger one.
+// A slot with several positions has a frame of its own.
 WriteRequest Coordinator::run_of(std::size_t from, std::size_t end) const {
-  // This is an upper bound on the encoding overhead of one value.
-  constexpr std::size_t kValueBytes = 64;
-
-  WriteRequest request{ballot_, window_[from].position, window_[from].pending->value};
-  request.rest.reserve(end - from - 1);
-  std::size_t bytes = request.value.size() + kValueBytes;
+  const RecordRun& first = window_[from].pending->run;
+  WriteRequest request{ballot_, first.first.position, *first.first.value, {}, first.encoded};
+  end = first.encoded ? from : std::min(end, from + WriteRequest::kPositionsMax);
+  std::size_t bytes = first.size() + RecordRun::kEntryBytes;
   for (std::size_t i = from + 1; i < end; ++i) {
-    const Value& value = window_[i].pending->value;
-    bytes += value.size() + kValueBytes;
-    if (bytes > w_.options.fetch_bytes_max) break;
-    request.rest.push_back(value);
+    const RecordRun& next = window_[i].pending->run;
+    bytes += next.size() + RecordRun::kEntryBytes;
+    if (next.encoded || bytes > w_.options.fetch_bytes_max) break;
+    request.rest.push_back(*next.first.value);
   }
   return request;
 }
@@ -360,7 +251,7 @@ WriteRequest Coordinator::run_of(std::size_t from, std::size_t end) const {
 void Coordinator::send_run() {
   HOLDFAST_REQUIRE(unsent_ > 0 && unsent_ <= window_.size(), unsent_, window_.size());
   WriteRequest request = run_of(window_.size() - unsent_, window_.size());
-  if (!request.rest.empty()) w_.ports.tracer.reach(Point::kWritesTogether);
+  if (request.count() > 1) w_.ports.tracer.reach(Point::kWritesTogether);
   unsent_ -= request.rest.size() + 1;
   last_broadcast_ = w_.scheduler.now();
   request = w_.peers.broadcast_write(request_, std::move(request));
@@ -370,10 +261,8 @@ void Coordinator::send_run() {
 
 Coordinator::Slot* Coordinator::slot_at(Position position) {
   if (state_ != State::kElected || position <= acknowledged_) return nullptr;
-  const std::uint64_t index = position.value - acknowledged_.value - 1;
-  if (index >= window_.size()) return nullptr;
-  HOLDFAST_CHECK(window_[index].position == position, window_[index].position, position);
-  return &window_[index];
+  const auto slot = std::ranges::lower_bound(window_, position, {}, &Slot::last);
+  return slot == window_.end() ? nullptr : &*slot;
 }
 
 // Discards the votes of a member that has lost its disk since it cast them.  Chosen positions stay
@@ -424,9 +313,10 @@ void Coordinator::on_write_reply(NodeId from, WriteReply& reply) {
 }
 
 void Coordinator::on_ignored(NodeId from, Position first, Position last) {
-  for (Position p = std::max(first, acknowledged_.next()); p <= last; p = p.next()) {
+  for (Position p = std::max(first, acknowledged_.next()); p <= last;) {
     Slot* const slot = slot_at(p);
     if (slot == nullptr) return;
+    p = slot->last().next();
     slot->ignored.set(from.value);
     if (w_.members.quorum().lost(slot->ignored.count())) {
       step_down(Failure::kTooFewVoters);
@@ -435,10 +325,11 @@ void Coordinator::on_ignored(NodeId from, Position first, Position last) {
   }
 }
 
+// A vote counts for a slot only if it covers all of its positions.
 void Coordinator::on_accept(NodeId from, Position first, Position last) {
   auto slot = std::ranges::lower_bound(window_, first, {}, &Slot::position);
   bool is_in_order = slot == window_.begin() || std::prev(slot)->chosen;
-  for (; slot != window_.end() && slot->position <= last; ++slot) {
+  for (; slot != window_.end() && slot->last() <= last; ++slot) {
     const bool was_chosen = slot->chosen;
     count_vote(from, *slot);
     if (slot->chosen && !was_chosen && !is_in_order)
@@ -466,14 +357,13 @@ void Coordinator::count_vote(NodeId from, Slot& slot) {
 void Coordinator::acknowledge() {
   std::vector<std::shared_ptr<Pending>> done;
   done.reserve(window_.size());
-  const Position first = acknowledged_.next();
   MemberListPtr list;
   while (!window_.empty() && window_.front().chosen) {
     HOLDFAST_CHECK(window_.front().position == acknowledged_.next(), acknowledged_);
     done.push_back(std::move(window_.front().pending));
-    window_bytes_ -= done.back()->value.size();
-    if (done.back()->value.list) list = done.back()->value.list;
-    acknowledged_ = window_.front().position;
+    window_bytes_ -= done.back()->bytes;
+    if (done.back()->value().list) list = done.back()->value().list;
+    acknowledged_ = done.back()->run.last();
     window_.pop_front();
   }
   HOLDFAST_CHECK(!list || (done.size() == 1 && window_.empty()), acknowledged_);
@@ -481,9 +371,8 @@ void Coordinator::acknowledge() {
   decided_list_ = list != nullptr;
   w_.replica.on_chosen({ballot_, acknowledged_});
   if (list) continue_under_list(list);
-  for (std::size_t i = 0; i < done.size(); ++i) {
-    finish(*done[i], Outcome::kOk, Failure::kNone, first + i);
-  }
+  for (const auto& pending : done)
+    finish(*pending, Outcome::kOk, Failure::kNone, pending->run.first.position);
   fill_window();
   if (window_.empty()) settled_.notify_all();
 }
@@ -509,7 +398,8 @@ void Coordinator::continue_under_list(const MemberListPtr& list) {
 
 void Coordinator::finish(Pending& pending, Outcome outcome, Failure failure, Position position) {
   HOLDFAST_REQUIRE(!pending.done, position);
-  if (pending.value.key != IdempotencyKey{}) keyed_.remove(pending.value.key);
+  for (const IdempotencyKey key : pending.key_spans)
+    keyed_.remove_span(key);
   pending.done = true;
   pending.result = {.outcome = outcome, .failure = failure, .position = position};
   pending.finished.notify_all();
@@ -517,7 +407,7 @@ void Coordinator::finish(Pending& pending, Outcome outcome, Failure failure, Pos
 
 void Coordinator::step_down(Failure reason) {
   HOLDFAST_CHECK(state_ == State::kElected);
-  if (!has_room()) w_.ports.tracer.reach(Point::kStepDownFull);
+  if (!has_room(1)) w_.ports.tracer.reach(Point::kStepDownFull);
   state_ = State::kIdle;
   retiring_ = false;
   changing_ = false;
@@ -553,7 +443,7 @@ void Coordinator::give_up_writes(Failure reason) {
   window_bytes_ = 0;
   unsent_ = 0;
   queue_.clear();
-  HOLDFAST_CHECK(keyed_.empty(), keyed_.size());
+  HOLDFAST_CHECK(keyed_.empty(), keyed_.spans());
 }
 
 void Coordinator::abandon(Failure reason) {
@@ -617,7 +507,7 @@ ChangeResult Coordinator::change_members(MemberList next) {
 }
 
 bool Coordinator::writes_list() const {
-  return !window_.empty() && window_.front().pending->value.list;
+  return !window_.empty() && window_.front().pending->value().list;
 }
 
 // Has members confirm that they have learned the log so far, before the member list `next` is
@@ -666,7 +556,7 @@ Failure Coordinator::write_list(MemberList next) {
   auto pending =
       std::make_shared<Pending>(w_.scheduler, Value::members(MemberListPtr(std::move(next))));
   put(pending);
-  return await(pending).failure;
+  return await(InFlight{pending}).failure;
 }
 
 bool Coordinator::retire() {
@@ -684,12 +574,13 @@ bool Coordinator::retire() {
 // --- other events
 
 void Coordinator::close(Position upto) {
-  // This function appends NOPs up to `upto`.  No coordinator has more than this many writes in
-  // flight, so a request that reaches further cannot be about such writes, and is ignored.
-  constexpr std::uint64_t kClosedMax = 4096;
+  // This function appends NOPs up to `upto`.  A request that reaches further than the largest
+  // window cannot be about writes that were in flight, and is ignored.
   if (!elected()) return;
-  const Position planned = acknowledged_ + (window_.size() + queue_.size());
-  if (upto <= planned || upto.value - planned.value > kClosedMax) return;
+  Position planned = window_end();
+  for (const auto& pending : queue_)
+    planned = planned + pending->count();
+  if (upto <= planned || upto.value - planned.value > NodeOptions::kFarWindowMax) return;
   w_.ports.tracer.reach(Point::kRangeClosed);
   for (std::uint64_t n = upto.value - planned.value; n > 0; --n)
     queue_.push_back(std::make_shared<Pending>(w_.scheduler, Value::nop()));

@@ -140,7 +140,7 @@ class Coordinator {
 
   // Returns true if an entry with this key is in flight, or is remembered from the log.
   bool has_key(IdempotencyKey key) const {
-    return keyed_.find(key) != nullptr || w_.replica.image().keys().find(key);
+    return keyed_.find(key) || w_.replica.image().keys().find(key);
   }
 
   // Returns true if an entry in flight has a key above `key`, and at most `last`.
@@ -210,9 +210,8 @@ class Coordinator {
   // found.  Requires: elected().
   Position acknowledged() const { return acknowledged_; }
 
-  // Sends the writes that have entered the window since the last call, with consecutive positions
-  // combined in one message.  Returns false if there were none.  Node calls this after handling
-  // each event.
+  // Moves waiting writes into the window, and sends them.  Returns false if there were none.  Node
+  // calls this after handling each event, so the appends of one step form one run.
   bool send_new();
 
   // The background loop that resends writes, steps down when a write times out, and tells an idle
@@ -250,17 +249,39 @@ class Coordinator {
  private:
   enum class State : std::uint8_t { kIdle, kElecting, kElected };
 
-  // A write for whose result a client is waiting.
+  // A write for whose result clients are waiting: a run of appends, or one other value.
   struct Pending {
-    Pending(Scheduler& scheduler, Value&& v) : value(std::move(v)), finished(scheduler) {}
+    Pending(Scheduler& scheduler, Value&& value, EntryTime its_time = {})
+        : run(Action{.position = {}, .value = std::move(value)}),
+          bytes(run.size()),
+          time(its_time),
+          finished(scheduler) {}
 
-    Value value;
+    // Until put() gives the write its positions, this has only the first value.
+    RecordRun run;
+    // The appends that follow the first value, and the size of all.
+    std::vector<KeyedEntry> joined;
+    std::size_t bytes;
+    EntryTime time;
+    // The first key of each of its spans in `keyed_`.
+    std::vector<IdempotencyKey> key_spans;
     bool done = false;
+    // The result for the first value.
     WriteResult result;
     Event finished;
+
+    const Value& value() const { return *run.first.value; }
+
+    std::size_t count() const { return joined.size() + 1; }
+
+    const Payload& bytes_at(std::size_t offset) const {
+      return offset == 0 ? value().bytes : joined[offset - 1].bytes;
+    }
   };
 
-  // One position in the window.
+  using InFlight = KeyedWrites<std::shared_ptr<Pending>>::Place;
+
+  // One write in the window.  Its positions are voted for and chosen together.
   struct Slot {
     Position position;
     std::bitset<256> votes;
@@ -274,6 +295,8 @@ class Coordinator {
     Instant resend_at;
     Duration resend;
     std::shared_ptr<Pending> pending;
+
+    Position last() const { return pending->run.last(); }
 
     bool awaits(NodeId member) const { return !votes[member.value] && !ignored[member.value]; }
 
@@ -292,30 +315,33 @@ class Coordinator {
   struct UsedKey {
     Payload bytes;
     Position position{};
-    std::shared_ptr<Pending> in_flight{};
+    InFlight in_flight{};
   };
 
   // A write that is under way, its result, or an append whose bytes are still to be compared.
-  using Started = std::variant<std::shared_ptr<Pending>, WriteResult, UsedKey>;
+  using Started = std::variant<InFlight, WriteResult, UsedKey>;
 
   Started start_append(std::uint64_t term, KeyedEntry entry, EntryTime time);
-  Started start(std::uint64_t term, Value&& value);
+  InFlight enqueue(KeyedEntry entry, EntryTime time);
+  bool may_join(const Pending& pending, std::size_t bytes, EntryTime time) const;
   WriteResult await(const Started& started);
+  WriteResult await(const InFlight& entry);
   WriteResult compare(const UsedKey& used);
-
-  WriteResult write(std::uint64_t term, Value value) {
-    return await(start(term, std::move(value)));
-  }
+  WriteResult write(std::uint64_t term, Value value);
 
   Failure campaign(Ballot ballot, Position& end);
   Failure settle(Ballot ballot, Position end);
   void open_request();
   void follow_links();
-  bool has_room() const;
+
+  // Returns the last position in the window, or the last acknowledged one.
+  Position window_end() const { return window_.empty() ? acknowledged_ : window_.back().last(); }
+
+  bool has_room(std::size_t positions) const;
   void fill_window();
   void put(std::shared_ptr<Pending> pending);
   void record(EventKind kind, const Slot& slot);
-  void stamp(Value& value, Position position);
+  void place(Pending& pending, Position first);
   bool drain(std::uint64_t term);
   Failure write_list(MemberList next);
   ChangeResult confirm(const MemberList& next);

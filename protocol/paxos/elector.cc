@@ -142,11 +142,11 @@ void Elector::on_disconnect(NodeId member) {
 }
 
 // Returns true if this member could take over as coordinator: its disk is healthy, and it lags by
-// less than `window` positions behind the chosen position that the last heartbeat announced.
+// less than a window behind the chosen position that the last heartbeat announced.
 bool Elector::ready() const {
   const Position missing = w_.replica.image().first_needed();
   return !disk_lags_ && !unfit() &&
-         missing.value + w_.options.window > w_.peers.chosen().upto.value;
+         missing.value + w_.options.near_window() > w_.peers.chosen().upto.value;
 }
 
 void Elector::on_canvass(const Asker& asker) {

@@ -1,14 +1,13 @@
 #pragma once
 
-// The coordinator's writes in flight, by their idempotency keys.  The keys of one client's stream
-// of appends arrive in ascending order and are removed in the same order, so a sorted queue holds
-// them cheaply.  Only keys that arrive out of order go into a std::map.
+// The coordinator's appends in flight, by their idempotency keys.  Consecutive keys that follow
+// each other in one write form a *span*, which takes one element of the map.
 
-#include <algorithm>
 #include <cstddef>
-#include <deque>
+#include <cstdint>
+#include <iterator>
 #include <map>
-#include <utility>
+#include <optional>
 
 #include "protocol/model/action.h"
 
@@ -17,49 +16,57 @@ namespace holdfast {
 template <typename Write>
 class KeyedWrites {
  public:
-  std::size_t size() const { return ascending_.size() + others_.size(); }
+  // The entry with the index `offset` in `write`.
+  struct Place {
+    Write write;
+    std::size_t offset = 0;
+  };
 
-  bool empty() const { return size() == 0; }
+  std::size_t spans() const { return spans_.size(); }
 
-  // Returns null if no write has this key.
-  const Write* find(IdempotencyKey key) const {
-    if (!ascending_.empty() && key <= ascending_.back().first) {
-      const auto at = std::ranges::lower_bound(ascending_, key, {}, &Keyed::first);
-      if (at->first == key) return &at->second;
-    }
-    const auto other = others_.find(key);
-    return other == others_.end() ? nullptr : &other->second;
+  bool empty() const { return spans_.empty(); }
+
+  std::optional<Place> find(IdempotencyKey key) const {
+    const auto next = spans_.upper_bound(key);
+    if (next == spans_.begin()) return std::nullopt;
+    const auto& [first, span] = *std::prev(next);
+    const std::uint64_t index = key.sequence - first.sequence;
+    if (first.client != key.client || index >= span.count) return std::nullopt;
+    return Place{span.first.write, span.first.offset + index};
   }
 
   // True if a write has a key above `key`, and at most `last`.
   bool has_between(IdempotencyKey key, IdempotencyKey last) const {
-    if (!ascending_.empty() && key < ascending_.back().first &&
-        std::ranges::upper_bound(ascending_, key, {}, &Keyed::first)->first <= last)
-      return true;
-    const auto other = others_.upper_bound(key);
-    return other != others_.end() && other->first <= last;
+    const auto next = spans_.upper_bound(last);
+    if (last <= key || next == spans_.begin()) return false;
+    const auto& [first, span] = *std::prev(next);
+    return IdempotencyKey{first.client, first.sequence + (span.count - 1)} > key;
   }
 
-  // Requires: no write has this key.
-  void add(IdempotencyKey key, const Write& write) {
-    if (ascending_.empty() || ascending_.back().first < key) {
-      ascending_.emplace_back(key, write);
-    } else {
-      others_.emplace(key, write);
+  // Returns true if `key` begins a span.  Requires: no write has this key.
+  bool add(IdempotencyKey key, const Place& place) {
+    const auto next = spans_.upper_bound(key);
+    if (next != spans_.begin()) {
+      auto& [first, span] = *std::prev(next);
+      if (key == IdempotencyKey{first.client, first.sequence + span.count} &&
+          span.first.write == place.write && span.first.offset + span.count == place.offset) {
+        ++span.count;
+        return false;
+      }
     }
+    spans_.emplace_hint(next, key, Span{place});
+    return true;
   }
 
-  void remove(IdempotencyKey key) {
-    if (!ascending_.empty() && ascending_.front().first == key) return ascending_.pop_front();
-    if (others_.erase(key) == 0)
-      std::erase_if(ascending_, [&](const Keyed& each) { return each.first == key; });
-  }
+  void remove_span(IdempotencyKey first) { spans_.erase(first); }
 
  private:
-  using Keyed = std::pair<IdempotencyKey, Write>;
+  struct Span {
+    Place first;
+    std::uint64_t count = 1;
+  };
 
-  std::deque<Keyed> ascending_;
-  std::map<IdempotencyKey, Write> others_;
+  std::map<IdempotencyKey, Span> spans_;
 };
 
 }  // namespace holdfast

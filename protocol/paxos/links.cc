@@ -10,8 +10,8 @@
 namespace holdfast {
 namespace {
 
-// The coordinator's window is NodeOptions::window for round trips up to this time.  For longer ones
-// it grows in proportion to the round trip.
+// The coordinator's window is NodeOptions::near_window() for round trips up to this time.  For
+// longer ones it grows in proportion to the round trip.
 constexpr Duration kNearRoundTrip = Duration::milliseconds(5);
 // The coordinator's limit on bytes in flight is this many times the link's own window
 // (LinkView::window_bytes), so that the link stays busy while the disks write.
@@ -69,10 +69,14 @@ Links::Window Links::window() const {
   if (trips.empty()) return window;
   const std::size_t others = w_.members.quorum().size() - 1;
   const auto trip = static_cast<std::size_t>(of_quorum(trips, others, std::less()).ns());
+  // A coordinator of an earlier release does not close a longer range that this one has left open
+  // (Coordinator::close).
+  const bool is_upgraded = w_.members.list() && w_.members.list()->format >= kFormat5;
+  const std::size_t most =
+      is_upgraded ? options.window_max : std::min(options.window_max, NodeOptions::kNearWindowMax);
+  const std::size_t near = options.near_window();
   window.positions =
-      std::clamp(options.window * trip / static_cast<std::size_t>(kNearRoundTrip.ns()),
-                 options.window,
-                 options.window_max);
+      std::clamp(near * trip / static_cast<std::size_t>(kNearRoundTrip.ns()), near, most);
   window.bytes = std::clamp(of_quorum(carried, others, std::greater()),
                             lowered(Limit::kWindowBytes, kWindowBytesMin),
                             kWindowBytesMax);

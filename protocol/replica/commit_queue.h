@@ -12,6 +12,7 @@
 
 #include "protocol/fiber/event.h"
 #include "protocol/model/replica_store.h"
+#include "protocol/model/run_map.h"
 #include "protocol/replica/inline_function.h"
 
 namespace holdfast {
@@ -41,7 +42,7 @@ class CommitQueue {
   // a reply.
   using Effect = InlineFunction<400>;
 
-  static constexpr std::size_t kLazyPositionsMax = 256;
+  static constexpr std::size_t kLazyPositionsMax = 8192;
   static constexpr std::size_t kLazyBytesMax = 1 << 20;
 
   // `disk` and `scheduler` must outlive the queue.  `failed` is called once, when writing a batch
@@ -64,11 +65,11 @@ class CommitQueue {
   // Like stage(), but does not raise the directory's count.  For changes in what this member
   // remembers of the other members.
   void stage_uncounted(const Metadata& metadata);
-  // Stages `record`, and replaces any staged record for the same position.
-  void stage(const Action& record);
-  void stage_lazily(const Action& record);
-  // Stages a learned record in the separate buffer for fetched records.
-  void stage_apart(const Action& record);
+  // Stages `run`, and replaces any staged records for the same positions.
+  void stage(const RecordRun& run);
+  void stage_lazily(const RecordRun& run);
+  // Stages learned records in the separate buffer for fetched records.
+  void stage_apart(const RecordRun& run);
   // Stages the contents of the separate buffer lazily, so that they go with the next batch.  Call
   // when no more fetched records will come, or when another change relies on them.
   void join();
@@ -91,7 +92,7 @@ class CommitQueue {
   // Returns roughly how many bytes are waiting behind the batch that is being written, or 0 if no
   // batch is being written.
   std::size_t waiting_bytes() const {
-    return in_flight_ ? staged_bytes_ + held_.size() * sizeof(Held) : 0;
+    return in_flight_ ? memory_of(records_) + held_.size() * sizeof(Held) : 0;
   }
 
   // Runs `effect` once the batch last_staged() is durable, and inside this call if it is durable
@@ -112,8 +113,11 @@ class CommitQueue {
   // Hashes all state that affects future behaviour, so that the model checker can compare states.
   void add_state(StateHash& hash) const;
 
-  // Returns the number of positions in the batch that is being written, or 0 if there is none.
-  std::size_t batch_positions() const { return job_ ? job_->batch.actions.size() : 0; }
+  // Returns true if the batch that is being written has several positions.
+  bool is_batch_shared() const {
+    if (!job_ || job_->batch.actions.empty()) return false;
+    return job_->batch.actions.front().first.position < job_->batch.actions.back().last();
+  }
 
   // Checks the derived state against its source (protocol/env/amount.h).
   void check_state() const;
@@ -140,14 +144,13 @@ class CommitQueue {
     StateName name;
   };
 
-  // The memory that a record occupies in addition to its payload.
-  static constexpr std::size_t kRecordBytes = 64;
+  static std::size_t memory_of(const RunMap& records) {
+    return records.bytes() + records.positions() * RecordRun::kEntryBytes;
+  }
 
-  bool whole_piece() const { return apart_bytes_max_ > 0 && apart_bytes_ >= apart_bytes_max_; }
+  bool whole_piece() const { return apart_bytes_max_ > 0 && memory_of(apart_) >= apart_bytes_max_; }
 
-  // Sorts by position, and keeps the last record of each.
-  static std::vector<Action> in_order(std::vector<Action> records);
-  void put(const Action& record);
+  void put(const RecordRun& run);
   void on_written();
   void release_held();
 
@@ -159,21 +162,12 @@ class CommitQueue {
   Event became_durable_;
 
   std::optional<Metadata> metadata_;
-  // The staged records, in the order of staging.  `staged_` holds the positions of the first
-  // `indexed_` of them, and is brought up to date only when stage_apart() needs it.
-  std::vector<Action> records_;
-  IntervalSet staged_;
-  std::size_t indexed_ = 0;
+  RunMap records_;
   // The number and the size of the records staged lazily since the last batch began.
   Amount lazy_positions_{Limit::kLazyPositions, kLazyPositionsMax};
   Amount lazy_bytes_{Limit::kLazyBytes, kLazyBytesMax};
-  // The size of all records added to `records_` since the last batch began.  A position that is
-  // staged twice counts twice.
-  std::size_t staged_bytes_ = 0;
-  // The records staged apart, and their highest position.  None of them is in `records_`.
-  std::vector<Action> apart_;
-  Position apart_last_;
-  std::size_t apart_bytes_ = 0;
+  // The records staged apart.  None of them is in `records_`.
+  RunMap apart_;
   // True if the staged changes require a batch to be written.
   bool wanted_ = false;
   // `is_counted_` is true if the staged changes raise the directory's count.  `count_` is the count

@@ -81,7 +81,7 @@ class CommitQueueTest : public ::testing::Test {
 
   std::vector<std::uint64_t> positions(std::size_t batch) const {
     std::vector<std::uint64_t> all;
-    for (const Action& action : image_.batches.at(batch).actions)
+    for (const Action& action : image_.batches.at(batch).records())
       all.push_back(action.position.value);
     return all;
   }
@@ -159,7 +159,7 @@ TEST_F(CommitQueueTest, TheLastRecordOfAPositionIsTheOneWritten) {
   end_step();
   complete();
   ASSERT_EQ(image_.batches.at(0).actions.size(), 1u);
-  EXPECT_EQ(image_.batches.at(0).actions[0].promised, Ballot{9});
+  EXPECT_EQ(image_.batches.at(0).actions[0].first.promised, Ballot{9});
 }
 
 TEST_F(CommitQueueTest, LazyRecordsStartNoBatchAndHoldNothing) {
@@ -191,7 +191,7 @@ TEST_F(CommitQueueTest, ALazyRecordThatReplacesAStagedOneKeepsItsBatchWanted) {
   queue_.stage_lazily(learned(1));
   end_step();
   complete();
-  EXPECT_TRUE(image_.batches.at(0).actions[0].learned);
+  EXPECT_TRUE(image_.batches.at(0).actions[0].first.learned);
   EXPECT_THAT(said_, ElementsAre("batch", "vote"));
 }
 
@@ -336,7 +336,7 @@ TEST_F(CommitQueueTest, ALaterRecordIsNotOverwrittenByOneGatheredApart) {
   complete();
   ASSERT_EQ(image_.batches.size(), 1u);
   EXPECT_THAT(positions(0), ElementsAre(1, 2));
-  EXPECT_EQ(image_.batches[0].actions[0].promised, Ballot{9});
+  EXPECT_EQ(image_.batches[0].actions[0].first.promised, Ballot{9});
 }
 
 TEST_F(CommitQueueTest, AfterTheLastPieceTheRestGoesWithTheNextBatch) {

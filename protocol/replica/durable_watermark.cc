@@ -13,8 +13,8 @@ void DurableWatermark::raise(const WriteBatch& durable) {
     now.incarnation = metadata->incarnation;
     now.promised = metadata->promised;
   }
-  for (const Action& record : durable.actions)
-    now.end = std::max(now.end, record.position);
+  for (const RecordRun& run : durable.actions)
+    now.end = std::max(now.end, run.last());
   if (now == watermark_) return;
   watermark_ = now;
   rose_.notify_all();

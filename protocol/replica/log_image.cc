@@ -29,8 +29,7 @@ void LogImage::restore(Restored restored) {
   keys_.restore(restored.keys, restored.keys_from.value_or(least));
   for (Action& action : restored.unlearned) {
     HOLDFAST_CHECK(!action.learned && action.position >= begin_.position, action.position);
-    const Position position = action.position;
-    entries_.set(position, Entry{std::move(action), true});
+    entries_.set(std::move(action));
   }
 }
 
@@ -71,20 +70,34 @@ std::vector<Interval> LogImage::needed(Position to, std::size_t limit) const {
   return gaps;
 }
 
-const Action* LogImage::find(Position p) const {
-  const Entry* const entry = entries_.find(p);
-  return entry == nullptr ? nullptr : &entry->action;
+std::optional<Action> LogImage::find(Position p) const {
+  const RecordRun* const run = entries_.find(p);
+  if (run == nullptr) return std::nullopt;
+  return run->first.position == p ? run->first : in_memory(p, p).front();
 }
 
 std::vector<Action> LogImage::in_memory(Position from, Position to) const {
   std::vector<Action> actions;
-  entries_.for_each(from, to, [&](const Entry& entry) { actions.push_back(entry.action); });
+  entries_.for_each(from, to, [&](const RecordRun& run) { run.copy_to(actions, from, to); });
   return actions;
 }
 
+bool LogImage::is_uniform(Position first, const EncodedRunPtr& run) const {
+  const Position last = run->last.position;
+  if (const RecordRun* const own = entries_.find(first, last))
+    return have_same_entries(own->encoded, run);
+  const auto lacks_all = [&](const IntervalSet& set) {
+    return set.first_from(first).value_or(last.next()) > last;
+  };
+  return first >= begin_.position && lacks_all(learned_) && lacks_all(lost_);
+}
+
 bool LogImage::learned_on_disk(Position from, Position to) const {
-  for (auto p = learned_.first_from(from); p && *p <= to; p = learned_.first_from(p->next()))
-    if (entries_.find(*p) == nullptr) return true;
+  for (auto p = learned_.first_from(from); p && *p <= to;) {
+    const RecordRun* const run = entries_.find(*p);
+    if (run == nullptr) return true;
+    p = learned_.first_from(run->last().next());
+  }
   return false;
 }
 
@@ -105,52 +118,37 @@ AcceptorView LogImage::view(std::optional<Position> p) const {
                     .action = std::nullopt};
   if (p && *p >= begin_.position) {
     HOLDFAST_REQUIRE(!on_disk_only(*p), *p);
-    if (const Action* action = find(*p)) view.action = *action;
+    view.action = find(*p);
     view.is_lost = lost_.contains(*p);
   }
   return view;
 }
 
-void LogImage::put(const Action& record) {
+void LogImage::put(const RecordRun& run) {
+  const Action& record = run.first;
   HOLDFAST_REQUIRE(!record.learned && record.position >= begin_.position, record.position);
-  HOLDFAST_CHECK(!learned_.contains(record.position), record.position);
-  const Action* const before = find(record.position);
-  HOLDFAST_CHECK(before == nullptr || before->promised <= record.promised, record.position);
-  set(record);
+  entries_.for_each(record.position, run.last(), [&](const RecordRun& before) {
+    HOLDFAST_CHECK(before.first.promised <= record.promised, record.position);
+  });
+  set(run);
 }
 
-const Action& LogImage::put_vote(Position p, const Action& like, const Value& value) {
-  raise_end(p);
-  return entries_.emplace(p, p, like, value).action;
-}
-
-void LogImage::learn(const Action& action) {
+void LogImage::learn(const RecordRun& run) {
+  const Action& action = run.first;
   HOLDFAST_REQUIRE(action.learned && action.value && action.position >= begin_.position);
-  HOLDFAST_CHECK(!learned_.contains(action.position), action.position);
-  set(action);
-  note_learned(action);
-}
-
-const Action* LogImage::learn_append(Position p) {
-  Entry& entry = *entries_.find(p);
-  if (entry.action.value->type != ValueType::kAppend) return nullptr;
-  entry.action.learned = true;
-  entry.durable = false;
-  note_learned(entry.action);
-  return &entry.action;
-}
-
-void LogImage::note_learned(const Action& action) {
-  learned_.add(action.position);
-  if (!lost_.empty()) lost_.remove(action.position);
+  set(run);
+  learned_.add(action.position, run.last());
+  if (!lost_.empty()) lost_.remove(action.position, run.last());
   filled_.note(action);
-  last_stamp_.note(action.position, action.value->stamp);
-  if (action.value->key != IdempotencyKey{}) keys_.add(action.position, action.value->key);
+  run.add_stamp_to(last_stamp_);
+  run.add_keys_to(keys_);
 }
 
-void LogImage::set(const Action& action) {
-  entries_.set(action.position, Entry{action, false});
-  raise_end(action.position);
+void LogImage::set(const RecordRun& run) {
+  const auto learned = learned_.first_from(run.first.position);
+  HOLDFAST_CHECK(!learned || *learned > run.last(), run.first.position);
+  entries_.set(run);
+  raise_end(run.last());
 }
 
 void LogImage::raise_end(Position p) {
@@ -160,38 +158,47 @@ void LogImage::raise_end(Position p) {
 bool LogImage::overtaken(Position p, Ballot ballot) const {
   if (begin_.position > p.next() || learned_.first_from(p.next())) return true;
   if (lost_.first_from(p.next())) return true;
-  for (auto at = entries_.first_from(p.next()); at; at = entries_.first_from(at->next()))
-    if (entries_.find(*at)->action.promised > ballot) return true;
-  return false;
+  bool is_promised = false;
+  entries_.for_each(p.next(), Position::max(), [&](const RecordRun& run) {
+    is_promised = is_promised || run.first.promised > ballot;
+  });
+  return is_promised;
 }
 
-std::vector<Position> LogImage::accepted_at(Ballot ballot, Position upto) const {
-  std::vector<Position> positions;
+std::vector<RecordRun> LogImage::accepted_at(Ballot ballot, Position upto) const {
+  std::vector<RecordRun> votes;
   for (const Interval& gap : missing({}, upto, SIZE_MAX)) {
-    entries_.for_each(gap.first, gap.last, [&](const Entry& entry) {
-      const Action& action = entry.action;
-      if (!action.learned && action.value && action.performed == ballot)
-        positions.push_back(action.position);
+    entries_.for_each(gap.first, gap.last, [&](const RecordRun& run) {
+      const Action& action = run.first;
+      if (!action.learned && action.value && action.performed == ballot) votes.push_back(run);
     });
   }
-  return positions;
+  return votes;
 }
 
-void LogImage::became_durable(const Action& record) {
-  if (!record.learned) return;
-  Entry* const entry = entries_.find(record.position);
-  // A record that has become durable may have no learned entry in `entries_`, and is then skipped.
-  // This happens for a tombstone (a NOP that stands for a truncated prefix), which is never put
-  // there.
-  if (entry == nullptr || !entry->action.learned || entry->durable) return;
-  entry->durable = true;
-  cached_.push_back(record.position);
-  cached_bytes_.add(entry->action.value->size());
-  while (cached_.size() > cached_max_ || !cached_bytes_.has_room_for(0)) {
-    cached_bytes_.remove(bytes_at(cached_.front()));
-    entries_.erase(cached_.front());
-    cached_.pop_front();
+void LogImage::became_durable(const RecordRun& run) {
+  if (!run.first.learned) return;
+  entries_.for_each(run.first.position, run.last(), [&](const RecordRun& own) {
+    if (!own.first.learned || cached_.contains(own.last())) return;
+    cached_.add(own.first.position, own.last());
+    cached_positions_.add(own.count());
+    cached_bytes_.add(own.size());
+  });
+  while (!cached_positions_.has_room_for(0) || !cached_bytes_.has_room_for(0)) {
+    const RecordRun& lowest = *entries_.find(*cached_.first_from({}));
+    drop_cached(lowest.first.position, lowest.last());
   }
+}
+
+// Requires: the range has only whole runs.
+void LogImage::drop_cached(Position from, Position to) {
+  entries_.for_each(from, to, [&](const RecordRun& run) {
+    if (!cached_.contains(run.last())) return;
+    cached_positions_.remove(run.count());
+    cached_bytes_.remove(run.size());
+  });
+  cached_.remove(from, to);
+  entries_.erase(from, to);
 }
 
 void LogImage::move_begin(const Begin& begin) {
@@ -204,26 +211,29 @@ void LogImage::move_begin(const Begin& begin) {
     raise_end(begin.position.previous());
   }
   HOLDFAST_CHECK(end_ && end_->next() >= begin.position, begin.position);
-  for (const Position p : cached_)
-    if (p < begin.position) cached_bytes_.remove(bytes_at(p));
-  entries_.erase_below(begin.position);
-  std::erase_if(cached_, [&](Position p) { return p < begin.position; });
+  const RecordRun* const cut = entries_.find(begin.position);
+  if (cut != nullptr && cut->first.position < begin.position)
+    entries_.dissolve(begin.position, begin.position);
+  drop_cached({}, begin.position.previous());
 }
 
 void LogImage::check_state() const {
   entries_.check_state();
   keys_.check_state();
-  std::size_t cached = 0;
+  std::uint64_t cached = 0;
   std::size_t bytes = 0;
-  entries_.for_each({}, Position::max(), [&](const Entry& entry) {
-    const Position p = entry.action.position;
-    HOLDFAST_CHECK(p >= begin_.position && p <= voting_end(), p, begin_.position, voting_end());
-    HOLDFAST_CHECK(entry.action.learned == learned_.contains(p), p);
-    if (!entry.action.learned || !entry.durable) return;
-    ++cached;
-    bytes += entry.action.value->size();
+  entries_.for_each([&](const RecordRun& run) {
+    const Position p = run.first.position;
+    HOLDFAST_CHECK(p >= begin_.position && run.last() <= voting_end(), p, begin_.position);
+    for (const Position end : {p, run.last()})
+      HOLDFAST_CHECK(run.first.learned == learned_.contains(end), end);
+    if (!cached_.contains(p)) return;
+    HOLDFAST_CHECK(run.first.learned, p);
+    cached += run.count();
+    bytes += run.size();
   });
-  HOLDFAST_CHECK(cached == cached_.size() && cached <= cached_max_, cached, cached_.size());
+  HOLDFAST_CHECK(cached == cached_.positions() && cached == cached_positions_.used(), cached);
+  HOLDFAST_CHECK(cached_positions_.has_room_for(0), cached);
   HOLDFAST_CHECK(bytes == cached_bytes_.used(), bytes, cached_bytes_.used());
   HOLDFAST_CHECK(learned_.first_from({}).value_or(begin_.position) >= begin_.position);
   for (const Interval& run : lost_.list()) {

@@ -9,7 +9,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <optional>
 #include <vector>
 
@@ -19,8 +18,8 @@
 #include "protocol/model/interval_set.h"
 #include "protocol/model/key_table.h"
 #include "protocol/model/metadata.h"
-#include "protocol/model/position_map.h"
 #include "protocol/model/replica_store.h"
+#include "protocol/model/run_map.h"
 #include "protocol/replica/acceptor.h"
 
 namespace holdfast {
@@ -34,8 +33,8 @@ class LogImage {
            std::size_t key_positions,
            std::size_t cached_bytes_max = SIZE_MAX)
       : keys_(key_positions),
-        cached_bytes_(cached_bytes_max),
-        cached_max_(cached_max) {}
+        cached_positions_(cached_max),
+        cached_bytes_(cached_bytes_max) {}
 
   void restore(Restored restored);
 
@@ -79,15 +78,26 @@ class LogImage {
   // Returns the missing positions in [from, to], as at most `limit` intervals.
   std::vector<Interval> missing(Position from, Position to, std::size_t limit) const;
 
-  // Returns the record at `p` if it is in memory, or null.  Memory holds all records that are not
-  // learned or not yet durable, and a cache of the others.
-  const Action* find(Position p) const;
+  // Returns the record at `p` if it is in memory.  Memory holds all records that are not learned or
+  // not yet durable, and a cache of the others.
+  std::optional<Action> find(Position p) const;
+
+  // The records in memory, as runs.
+  const RunMap& runs() const { return entries_; }
 
   // Returns the records in [from, to] that are in memory, in ascending order.
   std::vector<Action> in_memory(Position from, Position to) const;
 
   // Returns true if `p` has a learned record that is on disk but not in memory.
-  bool on_disk_only(Position p) const { return learned_.contains(p) && find(p) == nullptr; }
+  bool on_disk_only(Position p) const { return learned_.contains(p) && !entries_.find(p); }
+
+  // Returns true if all positions of `run`, which begins at `first`, are in the same state, so that
+  // a decision for the first holds for all.  Either they are all empty, or they form one run with
+  // these entries.
+  bool is_uniform(Position first, const EncodedRunPtr& run) const;
+
+  // See RunMap::dissolve().
+  bool dissolve(Position from, Position to) { return entries_.dissolve(from, to); }
 
   // Returns true if on_disk_only() is true for any position in [from, to].
   bool learned_on_disk(Position from, Position to) const;
@@ -102,20 +112,11 @@ class LogImage {
   // Requires: not on_disk_only(p).
   AcceptorView view(std::optional<Position> p) const;
 
-  // Stores a promise or a vote.  Requires: the record is not learned, and record.position >= begin.
-  void put(const Action& record);
+  // Stores promises or votes.  Requires: no position is learned or below `begin`.
+  void put(const RecordRun& run);
 
-  // Stores a learned record.  Requires: action.learned, action.position >= begin, and the position
-  // is not learned yet.
-  void learn(const Action& action);
-
-  // Stores and returns a vote for `value` at `p`, with the same ballots as the record `like`.
-  // Requires: `p` is above `end`.
-  const Action& put_vote(Position p, const Action& like, const Value& value);
-
-  // If the vote at `p` is for an append, makes it learned and returns it.  Otherwise returns null.
-  // Requires: `p` has a vote that is not learned.
-  const Action* learn_append(Position p);
+  // Stores learned records.  Requires: no position is learned yet, or below `begin`.
+  void learn(const RecordRun& run);
 
   // Raises `end` to at least `p` without storing a record.  Used for the record that marks a
   // truncated prefix, which will lie below `begin` once it is durable.
@@ -134,16 +135,16 @@ class LogImage {
   // above `ballot`.
   bool overtaken(Position p, Ballot ballot) const;
 
-  // Returns the positions <= upto that are not learned and at which the replica voted under
-  // `ballot`.
-  std::vector<Position> accepted_at(Ballot ballot, Position upto) const;
+  // Returns the votes under `ballot` that are not learned, in the runs that begin at or below
+  // `upto`.
+  std::vector<RecordRun> accepted_at(Ballot ballot, Position upto) const;
 
-  // Call when `record` has reached the disk, so that it may be dropped from memory.  A record that
-  // is not learned stays in memory regardless.
-  void became_durable(const Action& record);
+  // Call when `run` has reached the disk, so that it may be dropped from memory.  A record that is
+  // not learned stays in memory regardless.
+  void became_durable(const RecordRun& run);
 
   // Returns true if the disk already records that position `p` is learned.
-  bool is_durable(Position p) const;
+  bool is_durable(Position p) const { return on_disk_only(p) || cached_.contains(p); }
 
   // Truncates the log so that it starts at `begin`.  Requires: `begin` is above the current
   // begin().
@@ -156,20 +157,8 @@ class LogImage {
   void check_state() const;
 
  private:
-  struct Entry {
-    Entry(Action record, bool is_durable) : action(std::move(record)), durable(is_durable) {}
-
-    Entry(Position p, const Action& like, const Value& value)
-        : action{p, like.promised, like.performed, false, value} {}
-
-    Action action;
-    bool durable = false;
-  };
-
-  void set(const Action& action);
-  void note_learned(const Action& action);
-
-  std::size_t bytes_at(Position p) const { return entries_.find(p)->action.value->size(); }
+  void set(const RecordRun& run);
+  void drop_cached(Position from, Position to);
 
   Metadata metadata_;
   Begin begin_;
@@ -180,11 +169,11 @@ class LogImage {
   KeyTable keys_;
   LastStamp last_stamp_;
   FilledPositions filled_;
-  PositionMap<Entry> entries_;
-  // The learned and durable positions that `entries_` still holds as a cache, oldest first.
-  std::deque<Position> cached_;
+  RunMap entries_;
+  // The learned and durable positions that `entries_` still holds as a cache.  The lowest go first.
+  IntervalSet cached_;
+  Amount cached_positions_;
   Amount cached_bytes_;
-  std::size_t cached_max_;
 };
 
 }  // namespace holdfast

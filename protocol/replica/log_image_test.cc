@@ -70,8 +70,7 @@ TEST(LogImage, RestoresWhatTheStoreFound) {
   EXPECT_TRUE(image.on_disk_only(p(4)));
   EXPECT_FALSE(image.missing(p(2)));
   EXPECT_EQ(image.first_missing(p(0)), p(7));
-  ASSERT_NE(image.find(p(8)), nullptr);
-  EXPECT_EQ(*image.find(p(8)), vote_at(8, 7));
+  EXPECT_EQ(image.find(p(8)), vote_at(8, 7));
   EXPECT_EQ(image.missing(p(0), p(9), 9), (std::vector<Interval>{{p(7), p(9)}}));
   EXPECT_EQ(image.view(p(7)).promised, Ballot{9});
   EXPECT_FALSE(image.view(p(7)).action);
@@ -123,7 +122,7 @@ TEST(LogImage, UnlearnedRecordsNeverLeaveMemory) {
   LogImage image(0, 8);
   image.put(vote_at(0, 1));
   image.became_durable(vote_at(0, 1));
-  EXPECT_NE(image.find(p(0)), nullptr);
+  EXPECT_TRUE(image.find(p(0)));
 }
 
 TEST(LogImage, AcceptedAtNamesTheUnlearnedVotesOfOneBallot) {
@@ -131,17 +130,37 @@ TEST(LogImage, AcceptedAtNamesTheUnlearnedVotesOfOneBallot) {
   image.learn(learned_at(0, 5));
   image.put(vote_at(1, 5));
   image.put(vote_at(2, 4));
-  image.put({.position = p(3), .promised = {5}});
+  image.put(Action{.position = p(3), .promised = {5}});
   image.put(vote_at(4, 5));
   image.put(vote_at(5, 5));
-  EXPECT_EQ(image.accepted_at({5}, p(4)), (std::vector<Position>{p(1), p(4)}));
+  const WriteBatch votes{.metadata = {}, .actions = image.accepted_at({5}, p(4))};
+  EXPECT_EQ(votes.records(), (std::vector{vote_at(1, 5), vote_at(4, 5)}));
   EXPECT_TRUE(image.accepted_at({6}, p(9)).empty());
+}
+
+TEST(LogImage, a_run_is_uniform_only_if_all_its_positions_are_alike) {
+  const auto run_from = [](std::uint64_t first) {
+    std::vector<Action> votes{vote_at(first, 1), vote_at(first + 1, 1)};
+    for (Action& vote : votes)
+      vote.value = Value::append(std::make_shared<const std::string>("entry"), {});
+    return runs_of(votes).at(0);
+  };
+  LogImage image(4, 8);
+  Restored restored;
+  restored.metadata.lost.add(p(1));
+  restored.learned.add(p(4));
+  image.restore(restored);
+  image.put(run_from(7));
+  std::vector<std::uint64_t> uniform;
+  for (std::uint64_t first = 0; first < 10; ++first)
+    if (image.is_uniform(p(first), run_from(first).encoded)) uniform.push_back(first);
+  EXPECT_EQ(uniform, (std::vector<std::uint64_t>{2, 5, 7, 9}));
 }
 
 TEST(LogImage, a_coordinator_is_overtaken_by_what_stands_above_its_end) {
   LogImage image(4, 8);
   image.put(vote_at(1, 5));
-  image.put({.position = p(2), .promised = {5}});
+  image.put(Action{.position = p(2), .promised = {5}});
   EXPECT_FALSE(image.overtaken(p(0), {5}));
   EXPECT_TRUE(image.overtaken(p(0), {4})) << "promised to a higher ballot";
   EXPECT_FALSE(image.overtaken(p(2), {4})) << "not above";
@@ -198,7 +217,7 @@ void compare(const LogImage& image, const Naive& naive) {
     if (at < naive.begin) continue;
     RC_ASSERT(image.learned(p(at)) == naive.learned(at));
     const auto it = naive.records.find(at);
-    if (const Action* found = image.find(p(at))) {
+    if (const auto found = image.find(p(at))) {
       RC_ASSERT(it != naive.records.end());
       RC_ASSERT(*found == it->second);
     } else {

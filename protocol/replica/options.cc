@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <limits>
 
+#include "protocol/env/lowered_limits.h"
+
 #include "protocol/model/replica_store.h"
 #include "protocol/replica/commit_queue.h"
 
@@ -18,16 +20,16 @@ constexpr std::int64_t kMs = 1'000'000;
 constexpr std::int64_t kSecond = 1000 * kMs;
 constexpr std::int64_t kHour = 3600 * kSecond;
 
-constexpr std::int64_t kWindowMax = 4096;
+constexpr std::int64_t kWindowMax = NodeOptions::kNearWindowMax;
+constexpr std::int64_t kFarWindowMax = NodeOptions::kFarWindowMax;
 constexpr std::int64_t kKeyPositionsMax = Restored::kKeyPositionsMax;
 
-// The window is the number of appends in flight.  Its default exceeds the appends that arrive
-// between two syncs of a fast disk, so the syncs limit the throughput, and the window does not.
+// The window is the number of appends in flight.  It is kWindow until the links are measured.
 constexpr std::int64_t kWindow = 250;
 // Learned records normally wait for the next disk write, but kLazyPositionsMax of them start their
-// own.  All appends in flight (kWindow) must stay below that if they are chosen at once, because
-// the next appends would wait for the extra sync.
-static_assert(kWindow < CommitQueue::kLazyPositionsMax);
+// own.  All appends in flight must stay below that if they are chosen at once, because the next
+// appends would wait for the extra sync.
+static_assert(kWindowMax < CommitQueue::kLazyPositionsMax);
 // At this size one message holds half of the appends in flight (kWindow) if each has 1 KiB plus
 // overhead.  The disks can then write one half while the other half is in transit.
 constexpr std::int64_t kFetchBytes = 136 << 10;
@@ -205,10 +207,11 @@ constexpr Setting kSettings[] = {
           "what that check reads in a second"),
     // `window_max` and `resend_round_trips` have no keys in a configuration file.  A file turns
     // them off by setting `window` and `resend_min`, respectively.
-    number("window_max",
-           &NodeOptions::window_max,
-           {.min = 0, .max = kWindowMax, .configured = kWindowMax, .only_in = Place::kSimulator},
-           "the window follows the links up to this many positions; 0: it is fixed"),
+    number(
+        "window_max",
+        &NodeOptions::window_max,
+        {.min = 0, .max = kFarWindowMax, .configured = kFarWindowMax, .only_in = Place::kSimulator},
+        "the window follows the links up to this many positions; 0: it is fixed"),
     number("resend_round_trips",
            &NodeOptions::resend_round_trips,
            {.min = 0, .max = 16, .configured = 2, .only_in = Place::kSimulator},
@@ -255,6 +258,10 @@ NodeOptions NodeOptions::as_deployed() const {
   return options;
 }
 
+std::size_t NodeOptions::near_window() const {
+  return std::max(window, std::min(window_max, lowered(Limit::kNearWindow, kNearWindowMax)));
+}
+
 std::string NodeOptions::invalid() const {
   if (cluster == 0) return "cluster: must not be 0";
   if (log == 0) return "log: must not be 0";
@@ -266,7 +273,8 @@ std::string NodeOptions::invalid() const {
   if (window < 1 || window > kWindowMax) {
     return "window: must be 1 to " + std::to_string(kWindowMax) + " positions";
   }
-  if (window_max > kWindowMax) return "window_max: must be at most " + std::to_string(kWindowMax);
+  if (window_max > kFarWindowMax)
+    return "window_max: must be at most " + std::to_string(kFarWindowMax);
   if (key_positions < 1 || key_positions > kKeyPositionsMax) {
     return "key_positions: must be 1 to " + std::to_string(kKeyPositionsMax);
   }

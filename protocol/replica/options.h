@@ -39,6 +39,10 @@ enum class Comparisons : std::uint8_t { kOff, kOn };
 // Configuration files and the simulator set the numeric fields by name, and have their own defaults
 // (see settings()).
 struct NodeOptions {
+  // The highest values of `window` and of `window_max`.
+  static constexpr std::size_t kNearWindowMax = 4096;
+  static constexpr std::size_t kFarWindowMax = 65'536;
+
   // The ids of the cluster and the log that this member belongs to.  They are stored in the data
   // directory at the first start, and checked at every later start and in every frame.  Both must
   // be non-zero.
@@ -197,11 +201,15 @@ struct NodeOptions {
   std::size_t scrub_bytes = 8 << 20;
 
   // These two adapt `window` and `resend_min` to the measured links (protocol/paxos/links.h).  The
-  // window grows with the round trip up to `window_max` positions, and the bandwidth limits it in
-  // bytes.  If `window_max` is not above `window`, the window stays fixed.  A request is first
-  // resent after `resend_min` plus `resend_round_trips` round trips.
+  // bandwidth then limits the window in bytes.  Its limit in positions is near_window(), and grows
+  // with the round trip up to `window_max`.  If `window_max` is not above `window`, the window
+  // stays fixed.  A request is first resent after `resend_min` plus `resend_round_trips` round
+  // trips.
   std::size_t window_max = 0;
   std::size_t resend_round_trips = 0;
+
+  // Returns the most positions that are in flight between members that are near each other.
+  std::size_t near_window() const;
 
   // Returns the size of the largest answer to a fetch that this machine asks for, or 0 if the
   // answering machine decides.

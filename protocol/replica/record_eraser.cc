@@ -30,12 +30,13 @@ void RecordEraser::on_written(const WriteBatch& batch) {
   // This is roughly the overhead of one entry on the disk.
   constexpr std::size_t kRecordBytes = 32;
   if (!has_garbage_ || wiring_.options.free_bytes == 0) return;
-  for (const Action& record : batch.actions) {
+  for (const RecordRun& run : batch.actions) {
+    const Action& record = run.first;
     // `growth_` sums the bytes that were added to the disk.  A learned record is skipped if it was
     // already counted as a vote, because its value is not stored again.
     if (!record.value || (record.learned && votes_.contains(record.position))) continue;
-    if (!record.learned) votes_.add(record.position);
-    growth_ += record.value->size() + kRecordBytes;
+    if (!record.learned) votes_.add(record.position, run.last());
+    growth_ += run.size() + run.count() * kRecordBytes;
   }
   if (due_ && growth_ >= wiring_.options.free_bytes) wake_.notify_all();
 }

@@ -200,14 +200,14 @@ void Replica::begin_commit() {
   stage_boot();
   if (!image_.metadata().lost.empty() && image_.lost().empty()) end_repair();
   commits_.begin([this](const WriteBatch& batch) {
-    for (const Action& record : batch.actions)
-      image_.became_durable(record);
+    for (const RecordRun& run : batch.actions)
+      image_.became_durable(run);
     watermark_.raise(batch);
     eraser_.on_written(batch);
     if (count_ != 0 || (batch.metadata && has_this_boot(*batch.metadata))) count_ = batch.count;
     if (batch.apart) ports_.tracer.reach(Point::kWrittenApart);
   });
-  if (commits_.batch_positions() > 1) ports_.tracer.reach(Point::kBatchShared);
+  if (commits_.is_batch_shared()) ports_.tracer.reach(Point::kBatchShared);
 }
 
 // Returns true if a truncation that is not durable yet removes `p`.  Nothing may be stored there,
@@ -250,12 +250,11 @@ void Replica::on_promise(const Asker& asker, const PromiseRequest& request) {
   if (request.whole && known.status == Status::kVoting) {
     if (step.reply.answer == Answer::kIgnored) {
       ports_.tracer.reach(Point::kSummaryIncomplete);
-      // The coordinator asks whether this replica has the whole log, and it has not.  If fewer than
-      // `window` positions (the limit on appends in flight) are missing, they are in transit.  The
-      // replica then sends no reply, so that the coordinator asks again, which it would not do
-      // after the reply IGNORED.
+      // The coordinator asks whether this replica has the whole log, and it has not.  If it lacks
+      // no more than a window of appends, they are in transit.  The replica then sends no reply, so
+      // that the coordinator asks again, which it would not do after the reply IGNORED.
       const Position missing = image_.first_missing(Position{});
-      if (missing + options_.window > *request.settles) return;
+      if (missing + options_.near_window() > *request.settles) return;
     }
     // This ACCEPT confirms that the whole log is on this replica's disk.  The metadata is staged
     // even if it is unchanged, because that forces a sync, so that entries learned only in memory
@@ -280,6 +279,8 @@ void Replica::on_promise(const Asker& asker, const PromiseRequest& request) {
     listener_.on_implicit_promise(*step.promised);
   }
   if (step.record) {
+    if (image_.dissolve(*request.position, *request.position))
+      ports_.tracer.reach(Point::kRunSplitByPromise);
     image_.put(*step.record);
     commits_.stage(*step.record);
   }
@@ -309,31 +310,35 @@ void Replica::answer_promise(const Asker& asker, PromiseStep step, const Promise
 
 // Collects votes for consecutive positions, so that one reply can report them all.
 struct Replica::Votes {
-  struct Vote {
-    std::uint64_t flags;
-    std::uint64_t digest;
-  };
-
   Ballot ballot;
-  Position first;
-  std::vector<Vote> list{};
+  // These share their payloads with `image_`, so repeats of a request take no memory for them.
+  std::vector<RecordRun> runs{};
 
   bool goes_on_at(Position position) const {
-    return !list.empty() && first + list.size() == position;
+    return !runs.empty() && runs.back().last().next() == position;
   }
 };
+
+// Returns true if what the acceptor or the learner decides for `first` holds for all of `run`.
+bool Replica::is_decided_whole(Position first, const EncodedRunPtr& run) const {
+  return !about_to_truncate(first) && image_.is_uniform(first, run);
+}
 
 void Replica::on_write(const Asker& asker, const WriteRequest& request) {
   if (!votes_on_writes(image_.metadata().status)) {
     ignore(asker, request);
     return;
   }
-  Votes votes{.ballot = request.ballot, .first = request.position};
-  votes.list.reserve(request.rest.size() + 1);
-  if (!vote_run(request, votes)) {
+  Votes votes{.ballot = request.ballot};
+  if (request.encoded && is_decided_whole(request.position, request.encoded)) {
+    ports_.tracer.reach(Point::kRunVoted);
     vote(asker, request, votes);
-    for (std::size_t i = 1; i <= request.rest.size(); ++i)
-      vote(asker, {request.ballot, request.position + i, request.at(i)}, votes);
+  } else {
+    if (image_.dissolve(request.position, request.last()))
+      ports_.tracer.reach(Point::kRunSplitByWrite);
+    std::uint64_t index = 0;
+    for (Value& value : request.values())
+      vote(asker, {request.ballot, request.position + index++, std::move(value)}, votes);
   }
   say(asker, votes);
   // The notice that this position is chosen may have overtaken the write.  The replica learns only
@@ -348,44 +353,22 @@ void Replica::on_write(const Asker& asker, const WriteRequest& request) {
 void Replica::ignore(const Asker& asker, const WriteRequest& request) {
   const AcceptorView view = this->view(std::nullopt);
   WriteStep step = holdfast::on_write(view, request);
-  step.reply.more = request.rest.size();
+  step.reply.more = request.count() - 1;
   note_write(view, step, request);
   answer_write(asker, std::move(step), request);
 }
 
-// Votes for all positions of `request` at once.  No position above the end has a record, so the
-// acceptor's answer for the first position holds for all.  Returns false, and does nothing, unless
-// that answer is a vote.
-bool Replica::vote_run(const WriteRequest& request, Votes& votes) {
-  if (request.rest.empty() || request.position <= image_.voting_end()) return false;
-  if (about_to_truncate(request.position)) return false;
-  const AcceptorView view = this->view(request.position);
-  WriteStep step = holdfast::on_write(view, request);
-  if (!step.record) return false;
-  note_write(view, step, request);
-  ports_.tracer.reach(Point::kRunVoted);
-  for (std::size_t i = 0; i <= request.rest.size(); ++i) {
-    const Value& value = request.at(i);
-    commits_.stage(image_.put_vote(request.position + i, *step.record, value));
-    votes.list.push_back({event_flags(value, false), value.digest()});
-  }
-  return true;
-}
-
-// Handles only the first position of `request`, and ignores `request.rest`.
+// Requires: `request` has one position, or is_decided_whole().
 void Replica::vote(const Asker& asker, const WriteRequest& request, Votes& votes) {
   if (about_to_truncate(request.position)) return;
   if (image_.on_disk_only(request.position)) {
-    // The copy leaves out `request.rest`, whose values belong to the following positions.
-    WriteRequest one{request.ballot, request.position, request.value};
-    with_record(request.position,
-                [this, asker, request = std::move(one)](std::optional<Action> record) {
-                  AcceptorView view = this->view(std::nullopt);
-                  view.action = std::move(record);
-                  WriteStep step = holdfast::on_write(view, request);
-                  note_write(view, step, request);
-                  answer_write(asker, std::move(step), request);
-                });
+    with_record(request.position, [this, asker, request](std::optional<Action> record) {
+      AcceptorView view = this->view(std::nullopt);
+      view.action = std::move(record);
+      WriteStep step = holdfast::on_write(view, request);
+      note_write(view, step, request);
+      answer_write(asker, std::move(step), request);
+    });
     return;
   }
   const AcceptorView view = this->view(request.position);
@@ -393,36 +376,35 @@ void Replica::vote(const Asker& asker, const WriteRequest& request, Votes& votes
   note_write(view, step, request);
   if (step.record) {
     HOLDFAST_CHECK(step.record->performed <= step.record->promised || options_.mesos_compat.d1);
-    image_.put(*step.record);
-    commits_.stage(*step.record);
+    const RecordRun run(*step.record, request.encoded);
+    image_.put(run);
+    commits_.stage(run);
   }
   if (step.reply.answer != Answer::kAccept || step.reply.learned) {
     answer_write(asker, std::move(step), request);
     return;
   }
-  if (!votes.goes_on_at(request.position)) {
-    say(asker, votes);
-    votes.first = request.position;
-  }
-  votes.list.push_back({event_flags(request.value, false), request.value.digest()});
+  if (!votes.goes_on_at(request.position)) say(asker, votes);
+  votes.runs.push_back(step.record ? RecordRun(*step.record, request.encoded)
+                                   : *image_.runs().find(request.position));
 }
 
 void Replica::say(const Asker& asker, Votes& votes) {
-  if (votes.list.empty()) return;
-  HOLDFAST_CHECK(votes.list.size() <= WriteRequest::kPositionsMax, votes.list.size());
+  if (votes.runs.empty()) return;
+  const Position first = votes.runs.front().first.position;
   WriteReply reply{.answer = Answer::kAccept,
                    .ballot = votes.ballot,
-                   .position = votes.first,
-                   .more = votes.list.size() - 1};
-  answer(asker, std::move(reply), [this, said = votes] {
-    for (std::size_t i = 0; i < said.list.size(); ++i) {
-      if (ports_.tracer.extends_run(EventKind::kAccepted, said.first.value + i)) continue;
-      ports_.tracer.record(
-          EventKind::kAccepted,
-          {(said.first + i).value, said.ballot.value, said.list[i].flags, said.list[i].digest});
+                   .position = first,
+                   .more = votes.runs.back().last().value - first.value};
+  HOLDFAST_CHECK(reply.more < WriteRequest::kPositionsMax, reply.more);
+  answer(asker, std::move(reply), [this, said = std::exchange(votes, {votes.ballot})] {
+    for (const RecordRun& run : said.runs) {
+      const std::uint64_t flags = event_flags(*run.first.value, false);
+      run.trace(ports_.tracer, EventKind::kAccepted, [&](Position p, std::uint64_t digest) {
+        ports_.tracer.record(EventKind::kAccepted, {p.value, said.ballot.value, flags, digest});
+      });
     }
   });
-  votes.list.clear();
 }
 
 void Replica::answer_write(const Asker& asker, WriteStep step, const WriteRequest& request) {
@@ -536,7 +518,13 @@ void Replica::on_recover(const Asker& asker, const RecoverRequest& request) {
 
 // --- learning
 
-void Replica::on_learned(const Action& action, Source source) {
+void Replica::on_learned(const RecordRun& run, Source source) {
+  const Action& action = run.first;
+  if (run.encoded && !is_decided_whole(action.position, run.encoded)) {
+    for (Action& record : run.records())
+      on_learned(std::move(record), source);
+    return;
+  }
   if (!may_learn() || about_to_truncate(action.position)) return;
   const LearnerView view{.begin = image_.begin(), .learned = image_.learned(action.position)};
   switch (holdfast::on_learned(view, action)) {
@@ -552,9 +540,9 @@ void Replica::on_learned(const Action& action, Source source) {
       // here goes into the usual batch, because the store has little left to write for it.
       const bool apart = source == Source::kFetched &&
                          image_.metadata().status == Status::kVoting &&
-                         !image_.find(action.position);
-      learn(action);
-      apart ? commits_.stage_apart(action) : commits_.stage_lazily(action);
+                         image_.runs().find(action.position) == nullptr;
+      learn(run);
+      apart ? commits_.stage_apart(run) : commits_.stage_lazily(run);
       return;
     }
     case LearnStep::kStoreBegin:
@@ -581,17 +569,15 @@ void Replica::give_up_for_another_log() {
 
 void Replica::on_chosen(const ChosenUpto& chosen) {
   peers_.raise_chosen(chosen);
-  for (const Position position : image_.accepted_at(chosen.ballot, chosen.upto)) {
+  const RecordRun* const last = image_.runs().find(chosen.upto);
+  if (last != nullptr && last->last() > chosen.upto && !last->first.learned) {
+    ports_.tracer.reach(Point::kRunSplitByMark);
+    image_.dissolve(chosen.upto, chosen.upto);
+  }
+  for (RecordRun& run : image_.accepted_at(chosen.ballot, chosen.upto)) {
     ports_.tracer.reach(Point::kLearnedByMark);
-    const bool may_store = may_learn() && !about_to_truncate(position);
-    if (const Action* const append = may_store ? image_.learn_append(position) : nullptr) {
-      tell_learned(*append);
-      commits_.stage_lazily(*append);
-      continue;
-    }
-    Action action = *image_.find(position);
-    action.learned = true;
-    on_learned(action);
+    run.first.learned = true;
+    on_learned(run);
   }
 }
 
@@ -604,27 +590,22 @@ void Replica::on_truncated(const Begin& begin) {
   stage_begin(*tombstone);
 }
 
-void Replica::learn(const Action& action) {
+void Replica::learn(const RecordRun& run) {
+  const Action& action = run.first;
   HOLDFAST_REQUIRE(action.learned && action.value, action.position);
-  image_.learn(action);
-  tell_learned(action);
-}
-
-void Replica::tell_learned(const Action& action) {
-  record_learned(action);
-  listener_.on_learned(action);
+  image_.learn(run);
+  record_learned(run);
+  listener_.on_learned(run.last());
   progress_.notify_all();
   if (action.value->list) take_over(action.value->list);
 }
 
-void Replica::record_learned(const Action& action) {
-  if (action.value->bytes && ports_.tracer.extends_run(EventKind::kLearned, action.position.value))
-    return;
-  ports_.tracer.record(EventKind::kLearned,
-                       {action.position.value,
-                        event_flags(*action.value, true),
-                        action.value->digest(),
-                        action.value->to.value});
+void Replica::record_learned(const RecordRun& run) {
+  const Value& value = *run.first.value;
+  run.trace(ports_.tracer, EventKind::kLearned, [&](Position p, std::uint64_t digest) {
+    ports_.tracer.record(EventKind::kLearned,
+                         {p.value, event_flags(value, true), digest, value.to.value});
+  });
 }
 
 // Queues a record that truncates the log: a TRUNCATE, or a tombstone, which stands for a prefix
@@ -661,6 +642,9 @@ void Replica::stage_begin(const Action& record) {
 }
 
 void Replica::begin_is_durable(const Begin& begin) {
+  const RecordRun* const cut = image_.runs().find(begin.position);
+  if (cut != nullptr && cut->first.position < begin.position)
+    ports_.tracer.reach(Point::kRunSplitByTruncation);
   image_.move_begin(begin);
   ports_.tracer.record(EventKind::kBegin, {begin.position.value, word(begin.made_at)});
   eraser_.erase_below(begin);

@@ -60,7 +60,8 @@ class ReplicaListener {
   // The replica has promised `ballot` for all positions at once.  The promise is not durable yet.
   virtual void on_implicit_promise(Ballot ballot) = 0;
 
-  virtual void on_learned(const Action& action) = 0;
+  // The replica has learned a run of positions that ends at `last`.
+  virtual void on_learned(Position last) = 0;
 
   // A new member list has taken effect.
   virtual void on_members_changed() = 0;
@@ -108,7 +109,7 @@ class Replica {
   // (protocol/paxos/catchup.h) fetched the entry; CatchUp must call end_catch_up() when it has
   // finished.
   enum class Source : std::uint8_t { kTold, kFetched };
-  void on_learned(const Action& action, Source source = Source::kTold);
+  void on_learned(const RecordRun& run, Source source = Source::kTold);
   void on_chosen(const ChosenUpto& chosen);
 
   // Handles the news that another replica has truncated everything below `begin`.  This replica
@@ -297,18 +298,17 @@ class Replica {
   struct Votes;
   void ignore(const Asker& asker, const WriteRequest& request);
   void vote(const Asker& asker, const WriteRequest& request, Votes& votes);
-  bool vote_run(const WriteRequest& request, Votes& votes);
+  bool is_decided_whole(Position first, const EncodedRunPtr& run) const;
   void say(const Asker& asker, Votes& votes);
   void answer_write(const Asker& asker, WriteStep step, const WriteRequest& request);
   void with_record(Position p, std::function<void(std::optional<Action>)> serve);
   void serve_waiting_fetches();
   void serve_fetch(const Asker& asker, const FetchRequest& request);
   bool about_to_truncate(Position p) const;
-  void learn(const Action& action);
-  void tell_learned(const Action& action);
+  void learn(const RecordRun& run);
   void stage_begin(const Action& record);
   void begin_is_durable(const Begin& begin);
-  void record_learned(const Action& action);
+  void record_learned(const RecordRun& run);
   void note_promise(const PromiseStep& step, const PromiseRequest& request);
   void note_write(const AcceptorView& view, const WriteStep& step, const WriteRequest& request);
   LearnedRange merge_learned(Position from, Position to, std::size_t bytes_max);

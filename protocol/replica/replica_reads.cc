@@ -133,8 +133,10 @@ Replica::LearnedRange Replica::merge_learned(Position from, Position to, std::si
   LearnedRange range{.actions = {}, .upto = to};
   // The records in memory are copied before the disk is read, because a record that becomes durable
   // during the read may be evicted from memory and be missing from both results.
-  std::vector<Action> memory = image_.in_memory(from, to);
-  std::erase_if(memory, [](const Action& action) { return !action.learned; });
+  std::vector<Action> memory;
+  image_.runs().for_each(from, to, [&](const RecordRun& run) {
+    if (run.first.learned) run.copy_to(memory, from, to);
+  });
   std::vector<Action> stored;
   if (image_.learned_on_disk(from, to)) stored = read_store(from, to, bytes_max);
 

@@ -28,6 +28,17 @@ void add_to(StateHash& hash, const Action& action) {
   if (action.value) add_to(hash, *action.value);
 }
 
+// A whole run differs from a dissolved one, because later steps treat them differently.
+void add_to(StateHash& hash, const RecordRun& run) {
+  add_to(hash, run.first);
+  if (run.encoded) hash.add(run.encoded->bytes);
+}
+
+void add_to(StateHash& hash, const RunMap& runs) {
+  hash.add(runs.positions());
+  runs.for_each([&](const RecordRun& run) { add_to(hash, run); });
+}
+
 void add_to(StateHash& hash, const ChosenUpto& chosen) {
   hash.add(chosen.ballot);
   hash.add(chosen.upto);

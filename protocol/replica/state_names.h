@@ -12,11 +12,14 @@
 #include "protocol/model/action.h"
 #include "protocol/model/messages.h"
 #include "protocol/model/metadata.h"
+#include "protocol/model/run_map.h"
 
 namespace holdfast {
 
 void add_to(StateHash& hash, const Value& value);
 void add_to(StateHash& hash, const Action& action);
+void add_to(StateHash& hash, const RecordRun& run);
+void add_to(StateHash& hash, const RunMap& runs);
 void add_to(StateHash& hash, const ChosenUpto& chosen);
 void add_to(StateHash& hash, const Incarnations& known);
 void add_to(StateHash& hash, const Watermark& watermark);

@@ -96,7 +96,7 @@ class ToyStore final : public ReplicaStore {
   void apply(const WriteBatch& batch) {
     if (batch.metadata) image_.metadata = batch.metadata;
     if (batch.count != 0) image_.metadata.value().count = batch.count;
-    for (const Action& action : batch.actions)
+    for (const Action& action : batch.records())
       image_.records.insert_or_assign(action.position, action);
   }
 

@@ -21,7 +21,7 @@ class BatchPolicy {
  public:
   // A batch of this size never waits, because the cost of a message and a sync is small for each of
   // its appends.
-  static constexpr std::size_t kEnough = 64;
+  static constexpr std::size_t kEnough = 1024;
   static constexpr Duration kWaitMax = Duration::milliseconds(2);
   // The waiting time that is allowed for each expected append.
   static constexpr Duration kWaitPerAppend = Duration::microseconds(32);

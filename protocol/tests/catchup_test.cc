@@ -237,7 +237,7 @@ TEST_F(CatchUpTest, ATruncatedPrefixIsSkippedInOneStepWithOneTombstone) {
   int tombstones = 0;
   std::size_t below = 0;
   for (const WriteBatch& batch : cluster.member(3).image.batches) {
-    for (const Action& action : batch.actions) {
+    for (const Action& action : batch.records()) {
       tombstones += action.value && action.value->tombstone;
       below += action.position < Position{489} && action.position > Position{0};
     }
@@ -504,7 +504,7 @@ TEST_F(CatchUpTest, ALateLearnedMessageForATruncatedPositionIsDropped) {
   cluster.release();
   cluster.run_for(Duration::milliseconds(10));
   EXPECT_TRUE(cluster.reached(Point::kLearnedLate));
-  EXPECT_EQ(cluster.image(3).find(Position{0}), nullptr);
+  EXPECT_FALSE(cluster.image(3).find(Position{0}));
   cluster.append(1, "b");
   idle(cluster);
   EXPECT_EQ(cluster.member(3).image.records.count(Position{0}), 0u);

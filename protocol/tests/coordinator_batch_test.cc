@@ -43,7 +43,7 @@ TEST(Together, WhatComesInOneStepTravelsAndIsAnsweredTogether) {
   std::vector<std::size_t> writes;
   std::vector<std::uint64_t> votes;
   cluster.rule = [&](const SentMessage& m) {
-    if (const auto* request = m.as<WriteRequest>()) writes.push_back(request->rest.size() + 1);
+    if (const auto* request = m.as<WriteRequest>()) writes.push_back(request->count());
     if (const auto* reply = m.as<WriteReply>()) votes.push_back(reply->more + 1);
     return Fate::kDeliver;
   };
@@ -93,7 +93,7 @@ TEST(Together, SoMuchGoesIntoAFrame) {
   std::vector<std::size_t> writes;
   cluster.rule = [&](const SentMessage& m) {
     const auto* request = m.as<WriteRequest>();
-    if (request && m.to.value == 2) writes.push_back(request->rest.size() + 1);
+    if (request && m.to.value == 2) writes.push_back(request->count());
     return Fate::kDeliver;
   };
   const std::string part(100, 'x');
@@ -103,6 +103,21 @@ TEST(Together, SoMuchGoesIntoAFrame) {
   EXPECT_THAT(writes, ElementsAre(2, 1, 1, 1)) << "each with what surrounds it; one goes always";
 }
 
+TEST(Together, AVoteForAPartOfARunDoesNotCount) {
+  Cluster cluster;
+  ASSERT_TRUE(cluster.elect(1).ok());
+  cluster.rule = test::hold([](const SentMessage& m) { return m.as<WriteReply>() != nullptr; });
+  const auto all = append_together(cluster, {"a", "b"});
+  cluster.run_for(Duration::milliseconds(20));
+  Envelope part = cluster.held.at(0).envelope;
+  std::get<WriteReply>(part.body).more = 0;
+  cluster.deliver(NodeId{1}, Codec().encode(part));
+  cluster.run_for(Duration::milliseconds(20));
+  EXPECT_FALSE(all[1]->has_value());
+  cluster.release();
+  EXPECT_EQ(cluster.wait(all[1]).position, Position{2});
+}
+
 // The writes of a lost frame are repeated as one run.
 TEST(Together, AFrameOfSeveralThatIsLostIsMadeUpFor) {
   Cluster cluster;
@@ -110,7 +125,7 @@ TEST(Together, AFrameOfSeveralThatIsLostIsMadeUpFor) {
   std::vector<std::size_t> writes;
   cluster.rule = drop([&](const SentMessage& m) {
     const auto* request = m.as<WriteRequest>();
-    if (request) writes.push_back(request->rest.size() + 1);
+    if (request) writes.push_back(request->count());
     return request && writes.size() <= 2;
   });
   const auto all = append_together(cluster, {"a", "b"});

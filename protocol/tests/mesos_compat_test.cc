@@ -212,7 +212,7 @@ TEST(MesosCompat, D8SkipsATruncatedPrefixPositionByPosition) {
   EXPECT_EQ(cluster.image(3).begin().position, Position{6});
   std::set<std::uint64_t> tombstones;
   for (const WriteBatch& batch : cluster.member(3).image.batches) {
-    for (const Action& action : batch.actions)
+    for (const Action& action : batch.records())
       if (action.value && action.value->tombstone) tombstones.insert(action.position.value);
   }
   EXPECT_THAT(tombstones, ElementsAre(1, 2, 3, 4, 5));

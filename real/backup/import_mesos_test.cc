@@ -47,11 +47,11 @@ class ImportMesosTest : public ::testing::Test {
     value.checksum.reset();
     WriteBatch batch;
     batch.metadata = Metadata{.status = Status::kVoting, .promised = Ballot{5}, .cluster = cluster};
-    batch.actions.push_back({.position = Position{1},
-                             .promised = Ballot{5},
-                             .performed = Ballot{5},
-                             .learned = true,
-                             .value = std::move(value)});
+    batch.actions.push_back(Action{.position = Position{1},
+                                   .promised = Ballot{5},
+                                   .performed = Ballot{5},
+                                   .learned = true,
+                                   .value = std::move(value)});
     storage::write_old_records(*leveldb::Env::Default(), source_, batch);
   }
 

@@ -94,11 +94,11 @@ WriteBatch entries(std::uint64_t first, std::uint64_t count, std::size_t bytes) 
   WriteBatch batch;
   for (std::uint64_t i = 0; i < count; ++i) {
     batch.actions.push_back(
-        {.position = Position{first + i},
-         .promised = Ballot{1},
-         .performed = Ballot{1},
-         .learned = true,
-         .value = Value::append(std::make_shared<const std::string>(bytes, 'x'), {})});
+        Action{.position = Position{first + i},
+               .promised = Ballot{1},
+               .performed = Ballot{1},
+               .learned = true,
+               .value = Value::append(std::make_shared<const std::string>(bytes, 'x'), {})});
   }
   return batch;
 }

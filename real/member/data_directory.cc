@@ -353,8 +353,10 @@ StoreResult<void> edit_identity(const std::string& path,
 
 std::uint32_t format_of(const WriteBatch& batch) {
   std::uint32_t format = batch.metadata ? batch.metadata->stored_format() : 0;
-  for (const Action& action : batch.actions)
-    if (action.value && action.value->list) format = std::max(format, action.value->list->format);
+  for (const RecordRun& run : batch.actions) {
+    const std::optional<Value>& value = run.first.value;
+    if (value && value->list) format = std::max(format, value->list->format);
+  }
   return format;
 }
 

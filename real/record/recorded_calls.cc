@@ -35,7 +35,7 @@ std::uint64_t given_to_write(Codec& codec, const WriteBatch& batch) {
     codec.encode_record(*batch.metadata, record);
     hash = mix(hash, hash_bytes(record));
   }
-  for (const Action& action : batch.actions) {
+  for (const Action& action : batch.records()) {
     codec.encode_record(action, record);
     hash = mix(hash, hash_bytes(record));
   }

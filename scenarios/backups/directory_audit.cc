@@ -241,7 +241,7 @@ std::optional<AuditFinding> audit_replaced_vote(AuditedCopy& copy,
   for (const std::vector<Action>& actions : {votes[0], votes[1], chosen}) {
     const auto written =
         copy.store()
-            .write({.metadata = {}, .actions = actions, .count = restored.metadata.count})
+            .write({.metadata = {}, .actions = runs_of(actions), .count = restored.metadata.count})
             .and_then([&] { return copy.store().flush(); });
     if (!written) return against_stored(written.error().text);
   }

@@ -202,7 +202,7 @@ void MemberProcess::end_step() {
 
 void MemberProcess::check_unwritten() {
   const NodeOptions& options = node_.options();
-  const std::size_t in_flight = 2 * options.window * (options.entry_bytes_max + 1000) +
+  const std::size_t in_flight = 2 * options.near_window() * (options.entry_bytes_max + 1000) +
                                 (options.fetches_in_flight + 1) * options.fetch_bytes_max +
                                 options.catch_up_bytes;
   resources_.check_unwritten({.waiting = node_.unwritten_bytes(),

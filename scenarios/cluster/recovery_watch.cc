@@ -38,9 +38,8 @@ Position learned_end(const Node& node) {
   return node.image().first_missing(Position{});
 }
 
-std::size_t size_of_entry(const Action* record) {
-  return record != nullptr && record->value && record->value->bytes ? record->value->bytes->size()
-                                                                    : 0;
+std::size_t size_of_entry(const std::optional<Action>& record) {
+  return record && record->value && record->value->bytes ? record->value->bytes->size() : 0;
 }
 
 Duration slowest_job(const sim::DiskOptions& disk) {
@@ -412,7 +411,7 @@ Duration RecoveryWatch::time_for_bytes_left() const {
     std::uint64_t bytes = 0;
     if (end <= image.voting_end()) {
       for (const Action& record : image.in_memory(end, image.voting_end()))
-        bytes += size_of_entry(&record) + 64;
+        bytes += size_of_entry(record) + 64;
     }
     if (const SimServer* const server = context_.machines.running(id).server) {
       for (const auto& [to, link] : server->links())

@@ -19,11 +19,11 @@ WriteBatch batch(Status status, std::uint64_t from, std::uint64_t to) {
   batch.metadata = Metadata{.status = status, .promised = Ballot{to}};
   for (std::uint64_t position = from; position <= to; ++position) {
     auto bytes = std::make_shared<const std::string>(position * 37 % 400, 'x');
-    batch.actions.push_back({.position = {position},
-                             .promised = Ballot{1},
-                             .performed = Ballot{1},
-                             .learned = true,
-                             .value = Value::append(std::move(bytes), {})});
+    batch.actions.push_back(Action{.position = {position},
+                                   .promised = Ballot{1},
+                                   .performed = Ballot{1},
+                                   .learned = true,
+                                   .value = Value::append(std::move(bytes), {})});
   }
   return batch;
 }

@@ -72,7 +72,7 @@ DiskImage DiskImage::of(const explore::Image& bytes) {
 void DiskImage::apply(const WriteBatch& batch) {
   if (batch.metadata) metadata = batch.metadata;
   if (metadata && batch.count != 0) metadata->count = batch.count;
-  for (const Action& action : batch.actions)
+  for (const Action& action : batch.records())
     records.insert_or_assign(action.position, action);
 }
 

@@ -84,10 +84,11 @@ std::string body_text(const PromiseReply& m) {
 }
 
 std::string body_text(const WriteRequest& m) {
-  std::string text = fmt::format(
-      "write ballot={} position={} {}", to_text(m.ballot), m.position.value, to_text(m.value));
-  for (const Value& value : m.rest)
-    text += ", " + to_text(value);
+  std::string text =
+      fmt::format("write ballot={} position={}", to_text(m.ballot), m.position.value);
+  const char* separator = " ";
+  for (const Value& value : m.values())
+    text += std::exchange(separator, ", ") + to_text(value);
   return text;
 }
 

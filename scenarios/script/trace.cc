@@ -118,8 +118,7 @@ std::string name_of(NodeId node) {
 
 void Trace::sent(NodeId from, NodeId to, const Envelope& envelope, std::string_view mark) {
   if (const auto* write = std::get_if<WriteRequest>(&envelope.body)) {
-    name(write->value);
-    for (const Value& value : write->rest)
+    for (const Value& value : write->values())
       name(value);
   }
   add(from, to, envelope, mark);

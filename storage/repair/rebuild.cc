@@ -35,7 +35,7 @@ StoreResult<Rebuilt> rebuild(const Remains& remains, ReplicaStore& target) {
                   .keeps_state = state != nullptr};
   WriteBatch batch{.metadata = metadata, .actions = {}, .count = metadata.count};
   if (auto tombstone = tombstone_for(state != nullptr ? state->begin : remains.begin, {}))
-    batch.actions.push_back(std::move(*tombstone));
+    batch.actions.emplace_back(std::move(*tombstone));
   for (std::size_t bytes = 0;;) {
     auto next = remains.records.next();
     if (!next) return tl::unexpected(next.error());
@@ -48,7 +48,7 @@ StoreResult<Rebuilt> rebuild(const Remains& remains, ReplicaStore& target) {
       continue;
     }
     bytes += kCopiedRecordBytes + (action.value ? action.value->size() : 0);
-    batch.actions.push_back(std::move(action));
+    batch.actions.emplace_back(std::move(action));
     if (bytes < kCopiedBytes) continue;
     if (auto written = target.write(batch); !written) return tl::unexpected(written.error());
     batch = {.metadata = {}, .actions = {}, .count = metadata.count};

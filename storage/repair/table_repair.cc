@@ -1,6 +1,7 @@
 #include "storage/repair/table_repair.h"
 
 #include <algorithm>
+#include <deque>
 #include <memory>
 #include <utility>
 
@@ -113,9 +114,10 @@ class Rehearsal {
     const Begin& begin = state_.begin;
     const auto tombstone = tombstone_for(begin, {});
     std::vector<RunPacker::Written> written;
+    std::deque<RecordRun> records;
     const auto put = [&](const Action& action) {
       const Position mark = state_.learned_below;
-      written.push_back({&action,
+      written.push_back({&records.emplace_back(action),
                          {.learned_below = std::min(mark, action.position.next()),
                           .alone = !action.learned && action.position < mark}});
     };
@@ -128,9 +130,7 @@ class Rehearsal {
     Restored everything;
     everything.learned.add({0}, Position::max());
     packer.restore(everything);
-    return packer.put(std::move(written), garbage_bound(begin)).and_then([this] {
-      return write_step();
-    });
+    return packer.put(written, garbage_bound(begin)).and_then([this] { return write_step(); });
   }
 
   // If the last records are lost, the notes and summaries beside them would outrank the new ones.

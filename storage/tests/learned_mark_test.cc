@@ -18,11 +18,14 @@ using Row = std::tuple<std::uint64_t, std::uint64_t, bool>;
 
 class LearnedMarkTest : public testing::Test {
  protected:
-  std::vector<Row> write(std::vector<Action> actions, std::uint64_t first = 0) {
-    const WriteBatch batch = batch_of(std::move(actions));
+  std::vector<Row> write(const std::vector<Action>& actions, std::uint64_t first = 0) {
+    return write_batch(batch_of(actions), first);
+  }
+
+  std::vector<Row> write_batch(const WriteBatch& batch, std::uint64_t first = 0) {
     std::vector<Row> rows;
-    for (const auto& [action, said] : mark_.plan(batch, {first}))
-      rows.emplace_back(action->position.value, said.learned_below.value, said.alone);
+    for (const auto& [run, said] : mark_.plan(batch, {first}))
+      rows.emplace_back(run->last().value, said.learned_below.value, said.alone);
     mark_.became_durable();
     return rows;
   }
@@ -39,6 +42,19 @@ class LearnedMarkTest : public testing::Test {
 
   LearnedMark mark_;
 };
+
+TEST_F(LearnedMarkTest, TheMarkDoesNotPassARunThatATruncationHasCut) {
+  write_batch({.metadata = {}, .actions = runs_of(std::vector{vote(0), vote(1), vote(2)})});
+  write({chosen(3)}, 1);
+  EXPECT_EQ(mark_.below(), Position{1});
+}
+
+TEST_F(LearnedMarkTest, AChosenRunIsNotWrittenAgain) {
+  write_batch({.metadata = {}, .actions = runs_of(std::vector{vote(0), vote(1)})});
+  const auto rows =
+      write_batch({.metadata = {}, .actions = runs_of(std::vector{chosen(0), chosen(1), vote(2)})});
+  EXPECT_EQ(rows, (std::vector<Row>{{2, 2, false}}));
+}
 
 TEST_F(LearnedMarkTest, WhatIsNewIsWrittenAsItIs) {
   EXPECT_THAT(write({vote(0), vote(1)}), ElementsAre(Row{0, 0, false}, Row{1, 0, false}));

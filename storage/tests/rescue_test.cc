@@ -340,8 +340,8 @@ TEST(SurvivorDirectory, IsReadWithWhatOtherRecordsSay) {
     ASSERT_TRUE(store.write(batch).has_value());
     // The first two votes turn out to be chosen.  Their records are not rewritten: only the record
     // at position 3 says that they are.
-    Action first = batch.actions[0];
-    Action list = batch.actions[1];
+    Action first = batch.actions[0].first;
+    Action list = batch.actions[1].first;
     first.learned = list.learned = true;
     ASSERT_TRUE(store.write(batch_of({first, list, written({3}, {3}, text("d"))})).has_value());
   }

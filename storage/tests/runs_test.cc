@@ -55,8 +55,10 @@ class RunTwins {
       begin_ = at.next();
       bound_ = at;
     }
+    std::vector<Action> records;
     for (const auto& [position, action] : actions)
-      batch.actions.push_back(action);
+      records.push_back(action);
+    batch.actions = draw(4) == 0 ? batch_of(records).actions : runs_of(records);
     if (!batch.empty()) is_old ? write_old(batch) : write(batch);
     if (draw(3) == 0) RC_ASSERT(real_->free_below(bound_, 1 + draw(3), 1 + draw(2000)).has_value());
     if (draw(5) == 0) reopen();

@@ -193,14 +193,15 @@ class Twins {
   // Like a replica, this changes no learned or truncated position.  Later steps follow the
   // beginning of the log.
   void write(WriteBatch batch) {
-    std::erase_if(batch.actions, [this](const Action& action) {
+    std::erase_if(batch.actions, [this](const RecordRun& run) {
+      const Action& action = run.first;
       const std::vector<Action> stored = *model_->read(action.position, action.position, 1);
       return action.position < begin_.position || (!stored.empty() && stored.front().learned);
     });
     if (batch.empty()) return;
     RC_ASSERT(real_->write(batch).has_value());
     RC_ASSERT(model_->write(batch).has_value());
-    for (const Action& action : batch.actions)
+    for (const Action& action : batch.records())
       begin_ = std::max(begin_, begin_made_by(action).value_or(begin_));
     base_ = std::clamp(garbage_bound(begin_), base_, kBaseMax);
   }
@@ -218,7 +219,7 @@ class Twins {
   void learn_votes(const Step& step) {
     std::map<Position, Action> actions;
     if (draw(step, 1, 2) == 0) {
-      for (const Action& action : drawn_batch(step, base_).actions)
+      for (const Action& action : drawn_batch(step, base_).records())
         if (!action.learned) actions.emplace(action.position, action);
     }
     const auto stored = model_->read(base_, Position::max(), SIZE_MAX);

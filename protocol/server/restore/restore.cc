@@ -109,11 +109,11 @@ StoreResult<void> BackupRestorer::fill_below(Position slot) {
 
 StoreResult<void> BackupRestorer::put(Position slot, Value value) {
   bytes_ += value.size();
-  batch_.actions.push_back({.position = slot,
-                            .promised = kRestoredBallot,
-                            .performed = kRestoredBallot,
-                            .learned = true,
-                            .value = std::move(value)});
+  batch_.actions.emplace_back(Action{.position = slot,
+                                     .promised = kRestoredBallot,
+                                     .performed = kRestoredBallot,
+                                     .learned = true,
+                                     .value = std::move(value)});
   next_ = slot.next();
   if (bytes_ < lowered(Limit::kRestoredBytes, kRestoredBatchBytes) &&
       batch_.actions.size() < lowered(Limit::kRestoredRecords, kRestoredBatchRecords))
@@ -126,7 +126,7 @@ StoreResult<void> BackupRestorer::flush() {
   bytes_ = 0;
   // The first batch records the format, so that the store packs consecutive entries into one
   // record.  This metadata does not make the member vote; finish() does.
-  if (batch_.actions.front().position == first_)
+  if (batch_.actions.front().first.position == first_)
     batch_.metadata.emplace().confirmed_format = kNewestFormat;
   return store_.write(std::exchange(batch_, {}));
 }

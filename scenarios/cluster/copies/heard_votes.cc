@@ -40,7 +40,7 @@ void HeardVotes::on_event(const sim::TraceEvent& event, std::uint64_t life, std:
 std::uint64_t HeardVotes::on_copy(NodeId voter, const LogImage& log) {
   for (auto& [key, proposal] : recent_) {
     const Position position{key.second};
-    if (!proposal.voters.contains(voter) && log.missing(position) && log.find(position) == nullptr)
+    if (!proposal.voters.contains(voter) && log.missing(position) && !log.find(position))
       proposal.later[voter] = proposals_ + 1;
   }
   return proposals_++;

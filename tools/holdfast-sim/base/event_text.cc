@@ -179,11 +179,9 @@ std::string body_text(const PromiseReply& body) {
 }
 
 std::string body_text(const WriteRequest& body) {
-  std::string text = fmt::format("write? ballot {}, position {}, {}",
-                                 ballot_text(body.ballot),
-                                 body.position.value,
-                                 value_text(body.value));
-  for (const Value& value : body.rest)
+  std::string text =
+      fmt::format("write? ballot {}, position {}", ballot_text(body.ballot), body.position.value);
+  for (const Value& value : body.values())
     text += ", " + value_text(value);
   return text;
 }

@@ -68,8 +68,8 @@ std::string to_text(const MemberState& state) {
 std::string record_text(const Node& member, Position position) {
   const LogImage& image = member.image();
   if (position < image.begin().position) return "truncated";
-  const Action* record = image.find(position);
-  if (record == nullptr) return image.learned(position) ? "learned" : "nothing";
+  const std::optional<Action> record = image.find(position);
+  if (!record) return image.learned(position) ? "learned" : "nothing";
   if (record->learned) return "learned " + value_text(*record->value);
   std::string text;
   if (record->value) {
