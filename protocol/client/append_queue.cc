@@ -320,8 +320,11 @@ void AppendQueue::fail(std::uint64_t id, Failed failed) {
 }
 
 void AppendQueue::finish(std::uint64_t id, const ClientResult<Position>& result) {
-  HOLDFAST_REQUIRE(pending_.contains(id), id);
-  const Done done = std::move(pending_.extract(id).mapped().done);
+  // Appends usually end in their order, which needs no search.
+  const auto at = id == pending_.begin()->first ? pending_.begin() : pending_.find(id);
+  HOLDFAST_REQUIRE(at != pending_.end(), id);
+  const Done done = std::move(at->second.done);
+  pending_.erase(at);
   done(result);
 }
 

@@ -1,6 +1,9 @@
 holdfast_layer(env
   HEADERS amount.h at_scope_end.h byte_set.h check.h clock.h disk.h files.h hash.h lowered_limits.h namespaces.h non_voter_network.h network.h node_id.h process.h random.h state_hash.h time.h tracer.h
-  SOURCES check.cc hash.cc)
+  SOURCES check.cc hash.cc NEXT_UNIT wide_hash.cc)
+if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
+  set_source_files_properties(wide_hash.cc PROPERTIES COMPILE_OPTIONS -mavx2 SKIP_PRECOMPILE_HEADERS ON)
+endif()
 
 holdfast_rest_is_for_developers()
 

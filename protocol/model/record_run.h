@@ -1,7 +1,7 @@
 #pragma once
 
 // The unit in which the coordinator, the replica and the store handle records: a run of one or more
-// consecutive positions.  docs/internals/proofs.md, 16, says why that changes no decision.
+// consecutive positions.  docs/internals/proofs.md, 20, says why that changes no decision.
 
 #include <cstddef>
 #include <cstdint>

@@ -59,10 +59,10 @@ AppendOutcome outcome_with(Failed failed) {
 // Refuses the entry at `index` of `request` if it would lie out of the order of its stream.
 std::optional<Failed> refusal_of_order(const Node& node,
                                        const AppendRequest& request,
-                                       std::size_t index) {
+                                       std::size_t index,
+                                       IdempotencyKey key) {
   const StreamOrder& order = request.order;
   if (order == StreamOrder{}) return std::nullopt;
-  const IdempotencyKey key = request.at(index).key;
   // An election may replace an entry by a no-op and keep those after it.  So a later entry of the
   // stream can be in the log although this one is not, and then it is too late for this one.
   const KeyTable& keys = node.image().keys();
@@ -91,12 +91,13 @@ std::optional<Failed> refusal_of_order(const Node& node,
 
 std::optional<Failed> refusal_of_one(const Node& node,
                                      const AppendRequest& request,
-                                     std::size_t index) {
-  auto [bytes, key] = request.at(index);
+                                     std::size_t index,
+                                     const KeyedEntry& entry) {
+  const auto& [bytes, key] = entry;
   if (const std::size_t max = node.options().entry_bytes_max; bytes->size() > max)
     return too_large(bytes->size(), max);
-  if (auto refusal = refusal_of_after(node, {std::move(bytes), key, request.after})) return refusal;
-  return refusal_of_order(node, request, index);
+  if (auto refusal = refusal_of_after(node, {nullptr, key, request.after})) return refusal;
+  return refusal_of_order(node, request, index, key);
 }
 
 }  // namespace
@@ -164,11 +165,12 @@ std::vector<AppendOutcome> append_all(const Node& node,
   entries.reserve(outcomes.size());
   open.reserve(outcomes.size());
   for (std::size_t i = 0; i < outcomes.size(); ++i) {
-    if (auto refusal = refusal_of_one(node, request, i)) {
+    KeyedEntry entry = request.at(i);
+    if (auto refusal = refusal_of_one(node, request, i, entry)) {
       outcomes[i] = outcome_with(std::move(*refusal));
       continue;
     }
-    entries.push_back(request.at(i));
+    entries.push_back(std::move(entry));
     open.push_back(&outcomes[i]);
   }
   const std::vector<WriteResult> results = writer.append_many(time, std::move(entries));

@@ -61,6 +61,21 @@ TEST_F(MachineFilesTest, WhatIsWrittenCanGoToTheDiskInPieces) {
   }
 }
 
+TEST_F(MachineFilesTest, ATableHasItsWholePiecesAndItsEnd) {
+  std::string bytes;
+  while (bytes.size() < 600'000)
+    bytes += std::to_string(bytes.size());
+  std::unique_ptr<OpenFile> file;
+  ASSERT_EQ(files_.open(path("a"), Opening::kPatient, &file), 0);
+  EXPECT_EQ(file->write(0, bytes), 0);
+  EXPECT_EQ(file->write(bytes.size(), bytes), 0);
+  EXPECT_EQ(file->sync(), 0);
+  std::string read(3 * bytes.size(), ' ');
+  std::size_t got = 0;
+  EXPECT_EQ(file->read(0, read.size(), read.data(), &got), 0);
+  EXPECT_TRUE(read.substr(0, got) == bytes + bytes);
+}
+
 TEST_F(MachineFilesTest, NamesAreThoseOfTheMachine) {
   std::unique_ptr<OpenFile> file;
   ASSERT_EQ(files_.make_directory(path("d")), 0);

@@ -135,7 +135,9 @@ ClusterOptions draw_cluster(const KeyedRandom& key) {
   clients.queue_bytes_max = number("queue_bytes_max", 8 << 10, 64 << 10);
   clients.link_window_bytes = number("link_window_bytes", 256, 16 << 10);
   if (sim::chance(key.at("adapts").draw(), 500'000)) {
-    o.window_max = o.window * 4;
+    // The send queues of these runs are short, and must hold the largest window as real ones do.
+    o.window_max = o.window;
+    o.window = std::max<std::size_t>(o.window / 4, 1);
     o.resend_round_trips = 2;
   }
   if (sim::chance(key.at("keys").draw(), 500'000))
@@ -440,7 +442,8 @@ void add_streams_at_changes(std::vector<Operation>& operations,
   for (const Operation& operation : operations)
     if (std::ranges::count(kChanges, operation.kind) != 0) moments.insert(operation.at);
   const auto members = static_cast<std::uint64_t>(members_in(plan.world, plan.cluster));
-  const auto window = static_cast<std::int64_t>(plan.cluster.window);
+  const auto window =
+      static_cast<std::int64_t>(std::max(plan.cluster.window, plan.cluster.window_max));
   for (const Duration at : moments) {
     const KeyedRandom one = key.at(static_cast<std::uint64_t>(at.ns()));
     const Duration lead = sim::log_uniform(one.draw(0), ms(1) / 20, ms(10));

@@ -9,6 +9,7 @@
 //   full    it reports none, and writes to the store's files fail
 //   names   look-ups of names do not return, and fail afterwards
 //   folders a sync of a folder is refused, as by some network file systems
+//   direct  writes with O_DIRECT are refused, as by some file systems
 //   overlay a folder cannot be renamed, as in the lower layer of an overlay
 //
 // The environment variable HOLDFAST_CHAOS_THREADS says how many threads the process may start.
@@ -111,6 +112,10 @@ int pthread_create(pthread_t* thread,
 
 ssize_t pwrite(int file, const void* bytes, size_t count, off_t at) {
   static const auto next = original<ssize_t(int, const void*, size_t, off_t)>("pwrite");
+  if ((::fcntl(file, F_GETFL) & O_DIRECT) != 0 && hits("direct")) {
+    errno = EINVAL;
+    return -1;
+  }
   if (!is_on("full") || !is_of_store(file) || !hits("full")) return next(file, bytes, count, at);
   errno = ENOSPC;
   return -1;
