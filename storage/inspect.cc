@@ -53,13 +53,15 @@ class Inspector {
   Inspection run(const LockProbe& locked) {
     HOLDFAST_REQUIRE(locked != nullptr);
     if (!is_database() || held(locked, "")) return std::move(result_);
-    if (!files_.FileExists(full("CURRENT"))) {
-      find(Severity::kNote, full("CURRENT") + ": does not exist");
-    }
     noted_ = noted_damage(files_, path_);
     synced_ = read_synced(files_, path_);
     check_logs();
     read_records();
+    if (!files_.FileExists(full("CURRENT"))) {
+      result_.worst() == Severity::kNote
+          ? find(Severity::kForeign, path_ + ": has no log, because its creation was interrupted")
+          : find(Severity::kNote, full("CURRENT") + ": does not exist");
+    }
     if (noted_)
       find(Severity::kNote,
            full(kDamageName) + ": the member has found damage earlier: " + *noted_);

@@ -93,6 +93,12 @@ TEST(Inspect, WhatIsNoLogIsForeign) {
   EXPECT_EQ(exit_code(inspect(env, "d", no_holder)), 4);
 }
 
+TEST(Inspect, TheRemainsOfAnInterruptedCreationAreNoLog) {
+  OverlayEnv env;
+  env.put("d/MANIFEST-000001", "");
+  EXPECT_EQ(exit_code(inspect(env, "d", no_holder)), 4);
+}
+
 TEST(Inspect, ALockedDirectoryIsNotRead) {
   OverlayEnv env;
   for (const auto& [name, bytes] : sample())
