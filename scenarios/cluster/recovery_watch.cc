@@ -144,6 +144,14 @@ void RecoveryWatch::survey() {
     if (node(id).is_ready() && context_.membership.voting().contains(id))
       voters = voters | sim::NodeSet::of(id);
   }
+  // Another process with a member's id may have registered a later incarnation.  The member's votes
+  // then count again only when it has taken a new one, for which it needs a quorum of the others.
+  for_each_node(sim::NodeSet(voters), [&](NodeId id) {
+    for (const NodeId other : context_.machines.members_among(running)) {
+      if (node(other).image().metadata().known.of(id) > node(id).image().metadata().incarnation)
+        voters = voters - sim::NodeSet::of(id);
+    }
+  });
   auto lists = context_.membership.lists_in_use();
   if (links_.have_changed(world) || sound_ != running - broken || voters_ != voters - broken ||
       lists_.empty() || lists_.front().members != lists.front().members)
