@@ -60,7 +60,7 @@ class Links {
   // Returns for how many positions an election or a recovery runs Paxos at once.
   std::size_t fills() const;
 
-  static constexpr std::size_t kFillsMax = 1024;
+  static constexpr std::size_t kFillsMax = 4096;
 
  private:
   // A transfer that has not moved for this long counts as stalled.

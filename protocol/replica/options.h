@@ -41,7 +41,7 @@ enum class Comparisons : std::uint8_t { kOff, kOn };
 struct NodeOptions {
   // The highest values of `window` and of `window_max`.
   static constexpr std::size_t kNearWindowMax = 4096;
-  static constexpr std::size_t kFarWindowMax = 65'536;
+  static constexpr std::size_t kFarWindowMax = 32'768;
 
   // The ids of the cluster and the log that this member belongs to.  They are stored in the data
   // directory at the first start, and checked at every later start and in every frame.  Both must

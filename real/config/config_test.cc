@@ -40,7 +40,7 @@ std::string replaced(std::string text, const std::string& what, const std::strin
 
 TEST(Config, UnsetWindowAndResendMinFollowTheLinks) {
   Config config = parse_config(sound(), "m.toml").value();
-  EXPECT_EQ(config.member_options().window_max, 65536u);
+  EXPECT_EQ(config.member_options().window_max, 32768u);
   EXPECT_EQ(config.member_options().resend_round_trips, 2u);
   config.node.window = 16;
   EXPECT_EQ(config.member_options().window_max, 0u);
