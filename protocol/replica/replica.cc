@@ -304,7 +304,11 @@ void Replica::answer_promise(const Asker& asker, PromiseStep step, const Promise
   const std::uint64_t whole = request.whole ? 1 : 0;
   answer(asker, std::move(step.reply), [this, promise, position, ballot, settles, whole] {
     if (promise) ports_.tracer.record(EventKind::kPromised, {position, ballot});
-    if (settles != kNoPosition) ports_.tracer.record(EventKind::kSettled, {ballot, settles, whole});
+    if (settles == kNoPosition) return;
+    ports_.tracer.record(EventKind::kSettled, {ballot, settles, whole});
+    // Every later reply must carry the pair, also that of the candidate's own replica, which has
+    // not heard it from a frame (docs/internals/proofs.md, 7).
+    peers_.raise_chosen({Ballot{ballot}, Position{settles}});
   });
 }
 

@@ -345,6 +345,22 @@ TEST_F(LogTest, AnElectionOvertakenBeforeItSettlesIsLost) {
   EXPECT_TRUE(cluster.append(2, "a").ok());
 }
 
+TEST_F(LogTest, ACandidateThatHasSettledTellsItsPairBeforeItIsElected) {
+  Cluster cluster;
+  ASSERT_TRUE(cluster.elect(3).ok());
+  idle(cluster);
+  cluster.rule = [](const SentMessage& m) {
+    const auto* promise = m.as<PromiseRequest>();
+    return promise && promise->settles ? Fate::kHold : Fate::kDeliver;
+  };
+  const auto elected = cluster.start_elect(1);
+  // The second round of these requests is the first message after its own replica has settled.
+  ASSERT_TRUE(cluster.run_until([&] { return cluster.held.size() > 2; }));
+  ASSERT_FALSE(elected->has_value());
+  const SentMessage& last = cluster.held.back();
+  EXPECT_EQ(last.envelope.chosen.ballot, last.as<PromiseRequest>()->ballot);
+}
+
 TEST_F(LogTest, ARememberedKeyIsNeverAppendedAgain) {
   Cluster cluster({.change = [](NodeOptions& o) { o.key_positions = 4; }});
   ASSERT_TRUE(cluster.elect(1).ok());
