@@ -19,6 +19,7 @@
 #include "protocol/server/server.h"
 #include "protocol/service/replicator.h"
 
+#include "real/client/retry.h"
 #include "real/config/changed_keys.h"
 #include "real/config/descriptors.h"
 #include "real/config/no_thread.h"
@@ -40,6 +41,7 @@
 #include "real/member/stop_signals.h"
 #include "real/record/flight_record.h"
 #include "real/wire/descriptor.h"
+#include "real/wire/monotonic.h"
 
 namespace holdfast::real {
 namespace {
@@ -562,7 +564,14 @@ std::optional<ExitCode> run_member(Config& config,
                                    AcrossBoots& process,
                                    const DaemonOptions& options) {
   auto& [signals, stop, presence] = process;
-  const auto member = Member::open(config, journal, options.extras);
+  auto member = Member::open(config, journal, options.extras);
+  // A command that examines the directory may have taken its lock between two boots.
+  const Instant patience = monotonic_now() + Duration::seconds(10);
+  while (!member && member.error() == ExitCode::kInUse && presence.is_open() &&
+         monotonic_now() < patience) {
+    sleep_until(monotonic_now() + Duration::milliseconds(200));
+    member = Member::open(config, journal, options.extras);
+  }
   if (!member) return member.error();
   if (!presence.is_open()) presence = show_presence(config.self->data_directory);
   // Another process could have joined the cluster with this data directory while this one was

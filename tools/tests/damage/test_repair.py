@@ -3,6 +3,7 @@
 With `-s`, the tests of large logs print their figures.
 """
 
+import fcntl
 import hashlib
 import json
 import pathlib
@@ -213,6 +214,16 @@ def test_a_repair_in_place_fails_no_append_while_another_member_is_down(members)
     assert re.search(r"tables=\S*\d+\.ldb ", members.event(1, "rebuilt"))
     assert members.status(1)["incarnation"] == 0 and members.metric(1, "repairing") == 0
     assert members.read(1) == (digest_of(6000), load.acknowledged)
+
+
+def test_a_command_that_locks_the_directory_between_two_boots_does_not_end_the_member(members):
+    members.found().fill(1000)
+    with (members.data(2) / "lock").open() as lock:
+        members.flip(2, 500)
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        members.event(2, "cannot_use_directory")
+    members.event(2, "repaired")
+    assert members.read(2)[0] == digest_of(1000)
 
 
 def test_a_crash_of_all_and_a_flipped_bit_at_two_members_heal(members):
