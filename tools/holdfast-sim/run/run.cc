@@ -450,10 +450,18 @@ class Session {
   // an empty string.
   std::string draw_first(const std::vector<FailedSeed>& failures) const {
     if (failures.empty()) return "";
-    const std::string what = replay_argument(failures.front());
-    const std::string problem =
-        draw_run({.what = what, .choice = campaign_.choice, .html = command_.html});
-    if (problem.empty()) print_text("picture of {}: {}\n", what, command_.html);
+    const FailedSeed& failed = failures.front();
+    ReplayCommand picture{
+        .what = replay_argument(failed), .choice = campaign_.choice, .html = command_.html};
+    // A plan file has the settings already.
+    if (!failed.smallest_file().empty()) picture.choice.settings.clear();
+    std::string problem = draw_run(picture);
+    if (!problem.empty()) {
+      // The whole run may be too long for a page, and what follows the failure matters least.
+      picture.window.to = failed.event;
+      problem = draw_run(picture);
+    }
+    if (problem.empty()) print_text("picture of {}: {}\n", picture.what, command_.html);
     return problem;
   }
 
