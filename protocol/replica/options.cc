@@ -73,7 +73,7 @@ constexpr Setting kSettings[] = {
     number("window",
            &NodeOptions::window,
            {.max = kWindowMax, .configured = kWindow, .simulated = 16},
-           "positions in flight at the coordinator; unset, it follows the links up to 4096"),
+           "positions in flight at the coordinator; unset, it follows the links up to 32768"),
     time("resend_min",
          &NodeOptions::resend_min,
          {.simulated = 50 * kMs},

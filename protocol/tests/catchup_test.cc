@@ -7,6 +7,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "protocol/env/lowered_limits.h"
+
 #include "protocol/tests/test_cluster.h"
 
 namespace holdfast {
@@ -190,7 +192,14 @@ TEST_F(CatchUpTest, WhoHasNothingDoesNotSayHowLongTheOthersTake) {
   agree(cluster);
 }
 
+LimitValues few_lazy_positions() {
+  LimitValues limits{};
+  limits.at(static_cast<std::size_t>(Limit::kLazyPositions)) = 256;
+  return limits;
+}
+
 TEST_F(CatchUpTest, ALongGapIsFetchedInRangesAndBecomesDurableOnTheWay) {
+  const LoweredLimits limits(few_lazy_positions());
   Cluster cluster({.window = 64, .change = [](NodeOptions& o) { o.fetch_positions_max = 32; }});
   write_without_three(cluster, 1000);
   cluster.boot(3);
@@ -204,6 +213,7 @@ TEST_F(CatchUpTest, ALongGapIsFetchedInRangesAndBecomesDurableOnTheWay) {
 }
 
 TEST_F(CatchUpTest, AStalledDiskHoldsTheCatchUpBack) {
+  const LoweredLimits limits(few_lazy_positions());
   Cluster cluster({.window = 64, .change = [](NodeOptions& o) { o.fetch_positions_max = 32; }});
   write_without_three(cluster, 2000);
   cluster.boot(3);

@@ -454,6 +454,8 @@ TEST_F(Repair, AFullDiskRefusesTheRebuildAndLosesNothing) {
   fill();
   vote_up_to(50);
   restart();
+  // The second start removes the large write-ahead log, which would make room.
+  restart();
   stop();
   flip("20");
   port_.set_free_space(20'000);
@@ -468,6 +470,7 @@ TEST_F(Repair, AFullDiskRefusesTheRebuildAndLosesNothing) {
 TEST_F(Repair, AReadErrorOnAFullDiskStaysAReadError) {
   fill();
   vote_up_to(50);
+  restart();
   restart();
   stop();
   sim::DamageSite site = site_of("<20>");

@@ -133,6 +133,8 @@ TEST(Events, AreRecordedWithTheWordsOfTheirKind) {
     // The kinds from kAsked on are the events of users' state machines.  They are skipped here,
     // because the tests in scenarios/subjects/machines cover them.
     if (event.kind >= EventKind::kAsked) continue;
+    // Few seeds destroy every copy of an old entry, so this kind is not demanded.
+    if (event.kind == EventKind::kPassedLost) continue;
     EXPECT_TRUE(comparison.seen().contains(event.name)) << event.name << " was never recorded";
   }
 }

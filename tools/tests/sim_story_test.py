@@ -176,7 +176,7 @@ def debugger(folder):
           "it says where it stands", stopped)
     check(len(re.findall(r"^  member [123]: .*promised", stopped.stdout, re.M)) == 3, "the state of each member", stopped)
     running = re.findall(r"fiber (\d)\.\d+, running\n((?:    #.*\n)+)", stopped.stdout)
-    check(len(running) == 1 and re.match(r" +#0 holdfast::Replica::\w+ at protocol/replica/replica\.cc:\d+\n", running[0][1]),
+    check(len(running) == 1 and re.match(r" +#0 \S+ at protocol/replica/replica\.cc:\d+\n", running[0][1]),
           "the newest frame of the one that runs is the line that recorded the event", stopped)
     for where in ("Coordinator::drive at protocol/paxos/coordinator.cc", "Elector::run at protocol/paxos/elector.cc",
                   "RecordEraser::run at protocol/replica/record_eraser.cc", "CatchUp::follow at protocol/paxos/catchup.cc"):

@@ -101,8 +101,8 @@ TEST_F(AppendStreamCallTest, EachEntryKeepsItsTimeoutAndResponsesKeepTheirOrder)
 }
 
 TEST_F(AppendStreamCallTest, AFullStreamReadsOnOnlyAfterItsResponsesHaveLeft) {
-  stream_->take(std::vector(RpcStreamLoad::kRequestsMax, request_with(1)));
-  ASSERT_THAT(counts_, ElementsAre(64, 64, 64, 64));
+  stream_->take(std::vector(RpcStreamLoad::kRequestsMax, request_with(4)));
+  ASSERT_THAT(counts_, ElementsAre(256, 256, 256, 256));
   answer(0, 1);
   EXPECT_THAT(stream_->reads, ElementsAre(0));
   stream_->written();

@@ -26,6 +26,8 @@ TEST(Targets, EveryPointLiesInAFileWithOthersOrIsNamedHere) {
                       Point::kListenerFed,
                       Point::kFetchCut,
                       Point::kListMigrated,
+                      Point::kLostFromListener,
+                      Point::kOlderVersionDeleted,
                       Point::kScrubbed,
                       Point::kQueryProbed,
                       Point::kQueryWithdrawn,

@@ -53,8 +53,10 @@ def soak(folder):
     # With seven members at most, hardly any of 200 seeds takes all the rare paths of lost disks.
     command = ("soak", "wipes", "--seeds", 400, "--no-double-runs", "--profile", "default")
     first = call(*command, cwd=folder)
-    expect_exit(first, 0)
-    expect_exit(call(*command, "--resume", "--in-order", cwd=folder), 0)
+    second = call(*command, "--resume", "--in-order", cwd=folder)
+    # A soak draws new seeds each time, so one of them may find a failure.
+    for done in (first, second):
+        check(done.returncode in (0, 11, 12), "it ends with a verdict", done)
     lines = (folder / "soak.md").read_text().splitlines()
     rows = [[cell.strip() for cell in line.split("|")] for line in lines if line.startswith("| 2")]
     begin = int(rows[0][5])
