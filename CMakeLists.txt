@@ -1,9 +1,18 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(holdfast VERSION 0.5.0 LANGUAGES CXX)
 
-set(CMAKE_CXX_STANDARD 20)
+if((CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16)
+    OR (CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 22))
+  message(FATAL_ERROR "holdfast needs GCC 16 or Clang 22, but ${CMAKE_CXX_COMPILER} is version "
+    "${CMAKE_CXX_COMPILER_VERSION}.  Name a newer compiler in CXX, and use a new build folder.")
+endif()
+
+# The sources are C++23.  The public headers also compile as C++20, so their targets ask for no more of a program.
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+# There are no modules, and the search for them would preprocess each source twice.
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 if(PROJECT_IS_TOP_LEVEL)
   option(HOLDFAST_DAEMON "Build holdfast and holdfastd, and the rules that install everything" ON)
   option(BUILD_TESTING "Build the tests and benchmarks, which need HOLDFAST_DAEMON" ON)

@@ -28,7 +28,7 @@ jobs:
   change:
     if: github.event_name != 'schedule'
     runs-on: ubuntu-latest
-    container: debian:12
+    container: gcc:16
     timeout-minutes: 60
     strategy:
       fail-fast: false
@@ -39,7 +39,9 @@ jobs:
     steps:
       - name: Tools of the container
         id: packages
-        run: apt-get update && apt-get install -y --no-install-recommends --no-remove ca-certificates git sudo
+        run: |
+          apt-get update && apt-get install -y --no-install-recommends --no-remove python3-pip sudo
+          pip install --break-system-packages 'cmake>=4.4'
       - uses: actions/checkout@v4
         with:
           # Also fetch the parent commit, which for a pull request is its base.
@@ -87,7 +89,7 @@ jobs:
   night:
     if: github.event_name == 'schedule'
     runs-on: ubuntu-latest
-    container: debian:12
+    container: gcc:16
     timeout-minutes: 300
     strategy:
       fail-fast: false
@@ -99,7 +101,9 @@ jobs:
     steps:
       - name: Tools of the container
         id: packages
-        run: apt-get update && apt-get install -y --no-install-recommends --no-remove ca-certificates git sudo
+        run: |
+          apt-get update && apt-get install -y --no-install-recommends --no-remove python3-pip sudo
+          pip install --break-system-packages 'cmake>=4.4'
       - uses: actions/checkout@v4
       - name: Build
         id: build
@@ -120,12 +124,14 @@ jobs:
     needs: night
     if: always() && github.event_name == 'schedule'
     runs-on: ubuntu-latest
-    container: debian:12
+    container: gcc:16
     timeout-minutes: 60
     steps:
       - name: Tools of the container
         id: packages
-        run: apt-get update && apt-get install -y --no-install-recommends --no-remove ca-certificates git sudo
+        run: |
+          apt-get update && apt-get install -y --no-install-recommends --no-remove python3-pip sudo
+          pip install --break-system-packages 'cmake>=4.4'
       - uses: actions/checkout@v4
       - name: Build
         id: build

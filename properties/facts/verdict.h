@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <source_location>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -24,15 +25,14 @@ enum class FailureClass : std::uint8_t {
 int exit_code(FailureClass failure);
 std::string_view name_of(FailureClass failure);
 
-// The source location of a check (clang 14 has no std::source_location).
+// The source location of a check.
 struct CheckSite {
   const char* file = "";
   unsigned line = 0;
 
   // When used as a default argument, returns the location of the caller.
-  static constexpr CheckSite current(const char* file = __builtin_FILE(),
-                                     unsigned line = __builtin_LINE()) {
-    return {file, line};
+  static constexpr CheckSite current(std::source_location at = std::source_location::current()) {
+    return {at.file_name(), at.line()};
   }
 };
 

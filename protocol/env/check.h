@@ -22,7 +22,7 @@ constexpr void maybe(bool) {}
 
 namespace internal {
 
-// A replacement for std::source_location, which clang 14 does not have.
+// Unlike std::source_location, this names a function without its signature.
 struct SourcePlace {
   const char* file;
   unsigned line;

@@ -2,7 +2,7 @@
 #
 # Writes the commit that the sources are of, "0123abcd", or "0123abcd-modified" when a file that git knows differs from
 # it; "unknown" where they are no checkout.  DEPFILE tells the build to come back when HEAD moves or such a file changes.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 set(commit unknown)
 set(watched)
 

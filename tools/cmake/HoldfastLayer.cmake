@@ -6,7 +6,6 @@ function(holdfast_parsed_headers name)
   file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/link/${name}_parsed.cc CONTENT "")
   add_library(${target} OBJECT ${PROJECT_BINARY_DIR}/link/${name}_parsed.cc)
   target_link_libraries(${target} PRIVATE holdfast_warnings ${ARG_LIBS})
-  target_compile_features(${target} PRIVATE cxx_std_20)
   target_compile_options(${target} PRIVATE -pthread)
   set_target_properties(${target} PROPERTIES POSITION_INDEPENDENT_CODE ON)
   target_precompile_headers(${target} PRIVATE ${ARG_HEADERS})
@@ -15,7 +14,7 @@ endfunction()
 # Only with GCC: clang wants the same options in both places, and tidy that each source includes what it uses.
 function(holdfast_include_parsed target name)
   if(TARGET holdfast_${name}_parsed AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
-    # Both are position-independent and for threads, or neither.  GCC 12 forgets that what it has parsed are headers of the system, and
+    # Both are position-independent and for threads, or neither.  GCC forgets that what it has parsed are headers of the system, and
     # then tells of mistakes in them that are none.
     target_compile_options(${target} PRIVATE -fPIC -pthread -Wno-array-bounds -Wno-restrict -Wno-stringop-overflow
       -Wno-stringop-overread)
@@ -126,7 +125,7 @@ target_include_directories(holdfast_warnings SYSTEM INTERFACE ${HOLDFAST_XXHASH_
 if(PROJECT_IS_TOP_LEVEL)
   # Each new compiler has new warnings, which must not stop a user's build.
   set(werror "")
-  if(HOLDFAST_WERROR AND "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES "^(GNU 12|Clang 14)\\.")
+  if(HOLDFAST_WERROR AND "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES "^(GNU 16|Clang 22)\\.")
     set(werror -Werror)
   endif()
   target_compile_options(holdfast_warnings INTERFACE

@@ -4,7 +4,7 @@
 # them whatever headers these have themselves: real/api/x.h becomes holdfast/x.h, tools/testing/x.h
 # holdfast/testing/x.h, any other holdfast/detail/PATH, and they include each other by where they lie, which a
 # compiler searches before any include folder.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 file(READ ${LIST} headers)
 
 include(${CMAKE_CURRENT_LIST_DIR}/HeaderPlace.cmake)

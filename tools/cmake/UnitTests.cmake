@@ -4,7 +4,6 @@
 file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/link/test_headers.cc CONTENT "")
 add_library(holdfast_test_headers OBJECT ${PROJECT_BINARY_DIR}/link/test_headers.cc)
 target_link_libraries(holdfast_test_headers PRIVATE holdfast_warnings GTest::gmock)
-target_compile_features(holdfast_test_headers PRIVATE cxx_std_20)
 target_compile_options(holdfast_test_headers PRIVATE -Og)
 target_precompile_headers(holdfast_test_headers PRIVATE <gmock/gmock.h> <gtest/gtest.h>)
 

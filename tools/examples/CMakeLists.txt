@@ -1,5 +1,5 @@
 # Programs that use an installed holdfast: cmake -S . -B build && cmake --build build
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(holdfast_examples LANGUAGES CXX)
 find_package(holdfast REQUIRED COMPONENTS client member)
 

@@ -67,7 +67,7 @@ def _closure(tree, path, memo):
 
 @functools.cache
 def _version():
-    return subprocess.run(["clang-tidy", "--version"], capture_output=True, text=True, check=True).stdout
+    return subprocess.run(["clang-tidy-22", "--version"], capture_output=True, text=True, check=True).stdout
 
 
 def _key(tree, paths, command, checks, memo):
@@ -91,7 +91,7 @@ def _generated_headers(tree):
 
 def _analyse(tree, file, path, checks):
     run = subprocess.run(
-        ["clang-tidy", "--quiet", f"--checks={checks}", "-p", COMMANDS, file],
+        ["clang-tidy-22", "--quiet", f"--checks={checks}", "-p", COMMANDS, file],
         cwd=tree.root, capture_output=True, text=True, env=_HUGE_PAGES | os.environ,
     )
     found = []

@@ -49,6 +49,8 @@ STUBS = {
     "id": 'echo "$FAKE_UID"',
     "cmake": 'mkdir -p "build/$2" && touch "build/$2/build.ninja"',
     "ninja": 'echo "ninja: no work to do."',
+    "g++": "",
+    "python3": "",
 }
 
 
@@ -182,8 +184,8 @@ class DevPackages(unittest.TestCase):
         self.assertRegex(output, r"failed \(exit 100\): .*apt-get .*update")
 
     def test_other_systems_are_told(self):
-        os.remove(self.bin / "dpkg-query")
-        os.remove(self.bin / "ninja")
+        for name in ("dpkg-query", "ninja", "g++", "python3"):
+            os.remove(self.bin / name)
         status, output, calls = self.dev("build", installed="")
         self.assertEqual((status, calls), (2, []))
         self.assertRegex(output, r"missing programs: ninja, g\+\+ .*, python3")

@@ -111,7 +111,7 @@ class SwitchTest(InFolder):
             int main(int count, char** words) {{ for (int seed = 1; seed <= 25; ++seed) {{
               const int a = seed % 5, b = seed / 5;
               if (count == 1 || std::atoi(words[1]) == seed) {{ {calls} }} }} }}""")
-        built = self.call("g++", "-std=c++20", "-w", "main.cc", "-o", "main")
+        built = self.call("g++", "-std=c++23", "-w", "main.cc", "-o", "main")
         self.assertEqual(built.returncode, 0, built.stderr)
 
         def rows(*seed, **switches):
@@ -150,7 +150,7 @@ class ChoiceTest(InFolder):
         def check(library, mutations):
             checked.append(library)
             (self.folder / PATH).write_text(with_switches(text, dict(enumerate(mutations, 1))))
-            return self.call("g++", "-std=c++20", "-I.", "-fsyntax-only", PATH,
+            return self.call("g++", "-std=c++23", "-I.", "-fsyntax-only", PATH,
                              env=os.environ | {"LC_ALL": "C"}).stderr
 
         order = list(in_random_order({PATH: text}, 1))

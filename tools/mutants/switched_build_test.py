@@ -44,9 +44,10 @@ MUTANTS = {
 PRESETS = """{"version": 6, "configurePresets": [
   {"name": "fast", "generator": "Ninja", "binaryDir": "${sourceDir}/build/fast"}]}"""
 PROJECT = """\
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(sample LANGUAGES CXX)
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_CXX_STANDARD 23)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 include_directories(.)
 add_executable(a protocol/a.cc)
 """

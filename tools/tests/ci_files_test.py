@@ -93,7 +93,7 @@ def github(folder):
     """The workflow is well-formed, and its steps do what they say, on runs that pass and on one that fails."""
     flow = Workflow(folder)
     for name, job in flow.jobs.items():
-        check(job["container"] == "debian:12" and job["timeout-minutes"] > 0, f"{name} says where it runs and how long")
+        check(job["container"] == "gcc:16" and job["timeout-minutes"] > 0, f"{name} says where it runs and how long")
         for step in job["steps"]:
             check(("run" in step) != ("uses" in step), f"{name}: a step runs or uses: {step}")
             check(re.fullmatch(r"actions/[a-z/-]+@v\d+", step.get("uses", "actions/x@v1")), f"{name}: {step}")

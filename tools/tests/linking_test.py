@@ -77,7 +77,7 @@ int main(int argc, char** argv) { return holdfast::serve<Echo>(argc, argv); }
 """
 
 INSTALLED = """
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(user LANGUAGES CXX)
 find_package(holdfast 0.1 REQUIRED COMPONENTS ${PART})
 include_directories(.)
@@ -96,7 +96,7 @@ endif()
 """
 
 PART = """
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(user LANGUAGES CXX)
 include(CTest)
 include_directories(.)

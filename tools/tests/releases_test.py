@@ -12,7 +12,7 @@ PRESETS = """{"version": 6, "configurePresets": [
   {"name": "release", "generator": "Ninja", "binaryDir": "${sourceDir}/build/release"}]}
 """
 # Each program is a file that says how often it was built.
-LISTS = """cmake_minimum_required(VERSION 3.25)
+LISTS = """cmake_minimum_required(VERSION 4.4)
 project(scratch LANGUAGES NONE)
 foreach(name holdfast holdfastd holdfast-sim chaos_client)
   add_custom_command(OUTPUT ${name}.made COMMAND echo built >> ${name}.made VERBATIM)

@@ -128,9 +128,9 @@ std::string Pending::text() const {
 
 SetupResult<void> Pending::write(const fs::path& folder) const {
   const bool is_done = *this == Pending();
-  if (auto written = is_done ? SetupResult<void>() : replace_files({{folder / kFile, text()}});
-      !written)
-    return written;
+  if (!is_done) {
+    if (auto written = replace_files({{folder / kFile, text()}}); !written) return written;
+  }
   std::vector<fs::path> needless = old_marks_in(folder);
   if (is_done) needless.push_back(folder / kFile);
   return remove_files(needless);

@@ -1,5 +1,5 @@
 # With an installed holdfast and libraft-dev: cmake -S . -B build && cmake --build build
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(c_raft LANGUAGES CXX)
 find_package(holdfast REQUIRED COMPONENTS testing)
 # Unlike the shared library, the archive has the names of all functions, which stacks then show.

@@ -1,5 +1,5 @@
 # With an installed holdfast: cmake -S . -B build && cmake --build build && ctest --test-dir build
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(list_server LANGUAGES CXX)
 find_package(holdfast REQUIRED COMPONENTS testing)
 

@@ -1,5 +1,5 @@
 # A replicated job queue: cmake -S . -B build && cmake --build build
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(queue LANGUAGES CXX)
 find_package(holdfast REQUIRED COMPONENTS serve testing)
 

@@ -1,6 +1,6 @@
 # With an installed holdfast: cmake -S . -B build && cmake --build build
 # Each test is built if its library is installed: libsqlite3-dev, libleveldb-dev, librocksdb-dev.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(stores LANGUAGES CXX)
 find_package(holdfast REQUIRED COMPONENTS testing)
 

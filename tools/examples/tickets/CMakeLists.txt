@@ -1,5 +1,5 @@
 # The smallest replicated service: cmake -S . -B build && cmake --build build
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(tickets LANGUAGES CXX)
 find_package(holdfast REQUIRED COMPONENTS serve testing)
 

@@ -1,7 +1,7 @@
 # cmake -D ROOT=<source> -D FILES=<paths from there> -D HEADER=<header> -P PointPlaces.cmake
 #
 # Writes where the code takes the points of protocol/model/points.h: {"FILE", "POINT"}, in the order of the lines.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 set(rows "")
 foreach(path IN LISTS FILES)
   file(READ ${ROOT}/${path} text)

@@ -54,7 +54,7 @@ def test_pip_installs_the_folder(tmp_path):
 def test_cmake_installs_it_and_makes_the_debian_package(tmp_path):
     """package_test.py checks that the real build makes it beside the other packages."""
     (tmp_path / "CMakeLists.txt").write_text(f"""
-        cmake_minimum_required(VERSION 3.25)
+        cmake_minimum_required(VERSION 4.4)
         project(holdfast VERSION {VERSION} LANGUAGES NONE)
         set(CPACK_GENERATOR DEB)
         set(CPACK_DEB_COMPONENT_INSTALL ON)

@@ -1,6 +1,7 @@
 // Questions about pipes, sockets on loopback, waiting for them, and copies between descriptors.
 
 #include <csignal>
+#include <cstdint>
 
 #include <arpa/inet.h>
 #include <fcntl.h>

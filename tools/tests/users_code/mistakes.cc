@@ -106,7 +106,7 @@ void look_at_the_machine() {
   if (makes("finds_file")) static_cast<void>(std::filesystem::exists("/etc/fees"));
   if (makes("time_zone")) ::localtime_r(&time, &parts);
   if (makes("local_date")) std::mktime(&parts);
-  if (makes("locale")) std::locale("").name();
+  if (makes("locale")) std::ignore = std::locale("").name();
   if (makes("c_locale")) std::setlocale(LC_ALL, "");
   if (makes("host_name")) ::gethostname(name.data(), name.size());
   if (makes("process_id")) ::getpid();
