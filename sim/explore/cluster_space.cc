@@ -1,6 +1,7 @@
 #include "sim/explore/cluster_space.h"
 
 #include <algorithm>
+#include <ranges>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -199,9 +200,9 @@ void ClusterSpace::add_cuts(Words state, const View& now, Transitions& out) {
     if (i > 0 && members_.link(now.flying[i - 1]) == link) continue;
     next_.assign(state.begin(), state.end());
     std::copy(words.begin(), words.end(), next_.begin() + nodes_ + 1);
-    std::erase_if(next_, [&, at = std::size_t{0}](std::uint32_t word) mutable {
-      return at++ >= first_flying_ && members_.link(word) == link;
-    });
+    const auto lost = std::ranges::remove(next_ | std::views::drop(first_flying_), link,
+                                          [&](std::uint32_t word) { return members_.link(word); });
+    next_.erase(lost.begin(), lost.end());
     if (reductions_.dead_frames) drop_dead(left, [](Message) { return true; });
     out.add(
         Named{Kind::kCut, members_.sender(now.flying[i]), argument_of_cut(link & 0xff, link >> 16)}

@@ -152,7 +152,7 @@ def resume(folder):
     """An exploration that is stopped is gone on from, and meets in all what one that is not stopped meets."""
     what = "running", "--budget", "elect=1,crash=1", "--order", "depth", "--marks", "off"
     _, whole = certificate(folder, *what)
-    done = call("explore", *what, "--resume", "kept", "--memory", "4", cwd=folder)
+    done = call("explore", *what, "--resume", "kept", "--memory", "2", cwd=folder)
     expect_exit(done, 14)
     check("saved in 'kept': " in done.stdout and "the same command continues" in done.stdout, "it says so", done)
     kept = (folder / "kept").read_bytes()

@@ -14,7 +14,7 @@ def perform(method: str, url: str, body: str = "") -> str:
         server.sendall(f"{method} /{path} HTTP/1.0\r\nAccept: application/json\r\n"
                        f"Content-Length: {len(body)}\r\n\r\n{body}".encode())
         reply = server.makefile("rb")
-        head = b"".join(itertools.takewhile(lambda line: line.strip(), reply)).decode()
+        head = b"".join(itertools.takewhile(bytes.strip, reply)).decode()
         length = re.search(r"Content-Length: (\d+)", head)
         answer = reply.read(int(length[1]) if length else -1).decode(errors="replace")
     if length and len(answer) < int(length[1]):
