@@ -22,16 +22,20 @@ ReplicaView& note_last(const Event& e, ReplicaView& view) {
   return view;
 }
 
-// Records the target of a truncation, or the first position of a read.
-void note_call(const Event& e, auto& truncates, auto& reads) {
+// Opens the call, and records the target of a truncation or the first position of a read.
+std::optional<Decision> open_call(const Event& e, ReplicaView& view, auto& truncates, auto& reads) {
   if (e.kind == EventKind::kTruncateCalled)
     truncates.at(Value::truncate({e.word(1)}).digest()) = {e.word(1)};
   if (e.kind == EventKind::kReadCalled)
     reads.push_back({.op = e.word(0), .node = e.node, .from = {e.word(1)}});
+  view.opened(e.word(0), e);
+  return std::nullopt;
 }
 
-std::optional<Decision> open_call(const Event& e, ReplicaView& view) {
-  view.opened(e.word(0), e);
+std::optional<Decision> close_call(const Event& e, ReplicaView& view, auto& reads) {
+  if (e.kind == EventKind::kReadReturned)
+    std::erase_if(reads, [&](const auto& read) { return read.op == e.word(0); });
+  view.closed(e.word(0));
   return std::nullopt;
 }
 
@@ -124,19 +128,15 @@ std::optional<Decision> Facts::apply(const Event& e) {
     case EventKind::kCatchupCalled:
     case EventKind::kBarrierCalled:
     case EventKind::kAwaitCalled:
-      note_call(e, truncates_, reads_);
-      return open_call(e, view);
+      return open_call(e, view, truncates_, reads_);
     case EventKind::kReadReturned:
-      std::erase_if(reads_, [&](const OpenRead& read) { return read.op == e.word(0); });
-      [[fallthrough]];
     case EventKind::kAppendReturned:
     case EventKind::kTruncateReturned:
     case EventKind::kElectReturned:
     case EventKind::kCatchupReturned:
     case EventKind::kBarrierReturned:
     case EventKind::kAwaitReturned:
-      view.closed(e.word(0));
-      return std::nullopt;
+      return close_call(e, view, reads_);
   }
   HOLDFAST_UNREACHABLE("event kind");
 }

@@ -313,11 +313,10 @@ CatchUp::Fetched CatchUp::fetch_range(const FetchRequest& request, Means means, 
   const auto sink = [&](FetchReply& reply) {
     ++got.answers;
     got.answered = w_.scheduler.now();
-    if (!reply.actions.empty()) answer_bytes_ = size_of(reply);
-    if (!reply.actions.empty()) fetched_bytes_ += answer_bytes_;
+    note_size(reply);
     const bool learned = take(request, reply);
     if (learned) window_.on_reply(reply);
-    got.progressed = got.progressed || learned;
+    got.progressed |= learned;
     return has_all();
   };
   const FetchKind kind = kind_of_fetch(w_, range, answer_bytes_);
@@ -365,6 +364,12 @@ CatchUp::Fetched CatchUp::fetch_range(const FetchRequest& request, Means means, 
   if (got.progressed || !w_.replica.image().missing(range.first)) return Fetched::kLearned;
   has_waited_in_vain_ |= silence;
   return silence ? Fetched::kSilence : Fetched::kNothing;
+}
+
+void CatchUp::note_size(const FetchReply& reply) {
+  if (reply.actions.empty()) return;
+  answer_bytes_ = size_of(reply);
+  fetched_bytes_ += answer_bytes_;
 }
 
 // Members that have not answered are avoided, because each request to a member that is down would

@@ -74,6 +74,7 @@ class CatchUp {
   Fetched fetch_range(const FetchRequest& request, Means means, Instant deadline);
   void await_other_rounds(Instant deadline);
   Position fetchable_upto(Position to) const;
+  void note_size(const FetchReply& reply);
   NodeId choose_source();
   void note_answer_time(std::optional<Duration> last_answer);
   void fill_round(Position to, const RetryLimit& patience, std::size_t fills_max);

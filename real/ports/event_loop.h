@@ -15,7 +15,7 @@
 #include "real/wire/monotonic.h"
 
 namespace boost::asio {
-class io_context;
+class io_context;  // NOLINT(readability-identifier-naming): Boost's name
 }
 
 namespace holdfast::real {

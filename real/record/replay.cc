@@ -360,16 +360,15 @@ class Replay {
  public:
   Replay(RecordingReader& reader,
          const recording::Head& head,
-         NodeOptions options,
+         const Config& config,
          const ReplayOptions& replay_options,
-         std::vector<ListedMember> founders,
          ReplayReport report)
       : reader_(reader),
         replay_options_(replay_options),
         report_(std::move(report)),
         world_(Instant::at(head.born()), comparison_, replay_options),
-        options_(std::move(options)),
-        founders_(std::move(founders)),
+        options_(config.member_options()),
+        founders_(config.founders()),
         store_(std::make_shared<RecordedAnswers>(comparison_)) {}
 
   // The node's fibers use `answers_`, so they must end before it is destroyed.
@@ -551,10 +550,7 @@ tl::expected<ReplayReport, std::string> replay_recording(const std::string& file
                       .config_file = head.config_file(),
                       .member = config->self->id,
                       .started = head.started()};
-  auto done =
-      Replay(
-          *reader, head, config->member_options(), options, config->founders(), std::move(report))
-          .run();
+  auto done = Replay(*reader, head, *config, options, std::move(report)).run();
   if (!done) return tl::unexpected(file + ": " + done.error());
   return done;
 }

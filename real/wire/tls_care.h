@@ -9,7 +9,7 @@
 
 #include "real/wire/tls.h"
 
-struct asn1_string_st;
+struct asn1_string_st;  // NOLINT(readability-identifier-naming): OpenSSL's name
 struct x509_store_ctx_st;
 
 namespace holdfast::real {

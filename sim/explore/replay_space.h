@@ -17,20 +17,20 @@ namespace holdfast::explore {
 
 class ReplaySpace : public StateSpace {
  public:
-  // `node_factory` and `oracle` (the property checker) must outlive this object.  The search begins
-  // in the state that the events in `start` lead to.
+  // `node_factory` and `oracle` (the property checker) must outlive this object.
   ReplaySpace(const NodeFactory& node_factory,
               const Oracle& oracle,
               const Bounds& bounds,
               ExecutionOptions terms,
-              Reductions reductions,
-              const std::vector<SystemEvent>& start)
+              Reductions reductions)
       : node_factory_(node_factory),
         oracle_(oracle),
         bounds_(bounds),
         terms_(terms),
-        reductions_(reductions),
-        start_(path_of(start)) {}
+        reductions_(reductions) {}
+
+  // Makes the search begin in the state that the events in `start` lead to.
+  void begin_after(const std::vector<SystemEvent>& start) { start_ = path_of(start); }
 
   // Returns the events that lead to `state`, without those in `start`.
   static std::vector<SystemEvent> events_of(Words state);

@@ -30,11 +30,11 @@ KeyVersion entry_of(const TableBlock& block) {
 }  // namespace
 
 std::vector<KeyVersion> versions_in(std::string_view batch) {
-  constexpr std::size_t kHeaderBytes = 12;
-  if (batch.size() < kHeaderBytes) return {};
+  constexpr std::size_t kBatchHeaderBytes = 12;
+  if (batch.size() < kBatchHeaderBytes) return {};
   std::uint64_t sequence = little_endian(batch.substr(0, 8));
   std::vector<KeyVersion> versions;
-  for (batch.remove_prefix(kHeaderBytes); !batch.empty();) {
+  for (batch.remove_prefix(kBatchHeaderBytes); !batch.empty();) {
     const bool has_value = batch.front() != 0;
     batch.remove_prefix(1);
     const auto key = take_string(batch);

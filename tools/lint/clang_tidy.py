@@ -100,7 +100,8 @@ def _analyse(tree, file, path, checks):
         check = m.group(4).replace(",-warnings-as-errors", "")
         if where in tree.files:
             found.append((where, int(m.group(2)), check, m.group(3)))
-        else:  # clang stumbled inside a library: over what this file gave it
+        # clang stumbled inside a library, over what this file gave it.  What a library itself uses is not ours to renew.
+        elif check != "clang-diagnostic-deprecated-declarations":
             found.append((path, 1, check, f"{where}:{m.group(2)}: {m.group(3)}"))
     if run.returncode != 0 and not found:
         found.append((path, 1, "clang-tidy", FAILED + (run.stdout + run.stderr).strip()[-2000:]))

@@ -224,8 +224,8 @@ class Exploration {
                        *model_.code.oracle,
                        explored_.bounds,
                        model_.terms,
-                       model_.reductions,
-                       script);
+                       model_.reductions);
+    replay.begin_after(script);
     TimedSpace timed(replay, activity_);
     const auto path_to = [&](Words state) {
       return joined(joined({}, script), ReplaySpace::events_of(state));
