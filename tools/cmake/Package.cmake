@@ -19,7 +19,9 @@ if(EXISTS ${runtime} AND NOT runtime MATCHES "^(/usr)?/lib")
   foreach(program holdfast holdfastd holdfast-sim holdfast-sim-exec)
     if(TARGET ${program})
       set(up $<IF:$<STREQUAL:${program},holdfast-sim-exec>,../..,..>)
-      set_target_properties(${program} PROPERTIES INSTALL_RPATH "$ORIGIN/${up}/libexec/holdfast")
+      # Otherwise CMake reserves room for this path with empty entries, which mean the current directory.
+      set_target_properties(${program} PROPERTIES
+        BUILD_WITH_INSTALL_RPATH ON INSTALL_RPATH "$ORIGIN/${up}/libexec/holdfast")
     endif()
   endforeach()
 endif()

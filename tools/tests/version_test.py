@@ -3,6 +3,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import pathlib
 import re
 import subprocess
@@ -91,6 +92,11 @@ def main() -> None:
     check_programs(pathlib.Path(sys.argv[1]))
     with tempfile.TemporaryDirectory(prefix="holdfast-version-") as folder:
         check_commits(pathlib.Path(folder))
+        # A program must not load libraries from the directory in which it is started.
+        (pathlib.Path(folder) / "libstdc++.so.6").write_text("not a library")
+        programs = pathlib.Path(sys.argv[1]).resolve()
+        with contextlib.chdir(folder):
+            check_programs(programs)
     print("versions: passed")
 
 
