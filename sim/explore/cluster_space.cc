@@ -200,7 +200,8 @@ void ClusterSpace::add_cuts(Words state, const View& now, Transitions& out) {
     if (i > 0 && members_.link(now.flying[i - 1]) == link) continue;
     next_.assign(state.begin(), state.end());
     std::copy(words.begin(), words.end(), next_.begin() + nodes_ + 1);
-    const auto lost = std::ranges::remove(next_ | std::views::drop(first_flying_), link,
+    const auto lost = std::ranges::remove(next_ | std::views::drop(first_flying_),
+                                          link,
                                           [&](std::uint32_t word) { return members_.link(word); });
     next_.erase(lost.begin(), lost.end());
     if (reductions_.dead_frames) drop_dead(left, [](Message) { return true; });

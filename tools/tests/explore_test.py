@@ -176,7 +176,7 @@ def resume(folder):
     other = call("explore", "running", "--budget", "elect=1,crash=2", "--order", "depth", "--marks", "off", "--resume", "kept", cwd=folder)
     expect_exit(other, 2)
     check('to another exploration: it has budget "elect=1 crash=1", not "elect=1 crash=2"' in other.stderr, "named", other)
-    nowhere = call("explore", *what, "--resume", "/dev/null/kept", "--memory", "4", cwd=folder)
+    nowhere = call("explore", *what, "--resume", "/dev/null/kept", "--memory", "2", cwd=folder)
     expect_exit(nowhere, 2)
     check("'/dev/null/kept" in nowhere.stderr, "a file that cannot be written is named", nowhere)
 

@@ -111,7 +111,10 @@ def test_a_member_that_leaves_loses_its_key(site):
     site.replace(3, 4)
     assert revoked(site) == ["t member 3"]
     site.must(f"holdfast append secret {WAIT}")
-    site.fails("holdfast truncate --to 1 --config t/member3 --deadline 1s", 7, "revoked")
+    # Member 3 may be shut out before it learns of the revocation, so the command asks a member.
+    stolen = f"--config t/member3 --at {site.address(101)} --deadline 1s"
+    site.fails(f"holdfast read {stolen}", 7, "revoked")
+    site.fails(f"holdfast truncate --to 1 {stolen}", 7, "revoked")
     assert "secret" not in site.shell.run(f"holdfast read --local --at {site.address(103)}")[1]
 
     # The key of a member that is down comes from the cluster's folder.

@@ -225,7 +225,7 @@ def changed_library(folder):
     cores = [run("--version", folder, 0)]
     for end in (b"", b"changed"):
         (folder / library.name).write_bytes(library.read_bytes() + end)
-        cores.append(run("--version", folder, 0, LD_LIBRARY_PATH=str(folder)))
+        cores.append(run("--version", folder, 0, LD_PRELOAD=str(folder / library.name)))
     check(cores[0] == cores[1] != cores[2], f"the source hash follows the library: {cores}")
 
 

@@ -1,7 +1,6 @@
 #!/usr/bin/python3 -S
 """A client that makes a request for each line `METHOD URL [BODY]`, or one for its argument."""
 
-import itertools
 import re
 import socket
 import sys
@@ -14,7 +13,9 @@ def perform(method: str, url: str, body: str = "") -> str:
         server.sendall(f"{method} /{path} HTTP/1.0\r\nAccept: application/json\r\n"
                        f"Content-Length: {len(body)}\r\n\r\n{body}".encode())
         reply = server.makefile("rb")
-        head = b"".join(itertools.takewhile(bytes.strip, reply)).decode()
+        head = ""
+        while (line := reply.readline()).strip():
+            head += line.decode()
         length = re.search(r"Content-Length: (\d+)", head)
         answer = reply.read(int(length[1]) if length else -1).decode(errors="replace")
     if length and len(answer) < int(length[1]):
