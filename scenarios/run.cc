@@ -116,7 +116,7 @@ class Run {
   // Waits until `late` returns no machine.  Objects with `text` if that does not happen.
   template <typename Late>
   void demand(const properties::PropertyInfo& property, Late late, const char* text) {
-    if (run_until([&] { return !late(); }, plan_.liveness_events_max) || !late()) return;
+    if (run_until([&] { return !late(); }, events_for_a_wait()) || !late()) return;
     excuse_if_disks_were_lost();
     if (!is_cut_short()) cluster_.judge_set().object(property, *late(), text);
   }
@@ -132,7 +132,7 @@ class Run {
     const auto late = [&] { return cluster_.disks().damage().with_unfound_damage(); };
     if (!late()) return true;
     heal(all_members());
-    if (run_until([&] { return !late(); }, plan_.liveness_events_max)) return true;
+    if (run_until([&] { return !late(); }, events_for_a_wait())) return true;
     if (is_cut_short()) return false;
     cluster_.judge_set().object(
         properties::kRepaired, *late(), "this machine neither rebuilds its store nor ends a scrub");
@@ -152,7 +152,7 @@ class Run {
       return;
     const auto restless =
         judge_first_attempts(cluster_, plan_.cluster, [this](const auto& reached) {
-          return run_until(reached, plan_.liveness_events_max);
+          return run_until(reached, events_for_a_wait());
         });
     if (restless) excuse_if_disks_were_lost();
     if (restless && !is_cut_short())
@@ -199,7 +199,7 @@ class Run {
       return !missing;
     };
     if (plan_.cluster.steady_load == Duration()) keep_appending(plan_.cluster.chosen_interval);
-    if (run_until(all_remember, plan_.liveness_events_max) || !missing) return;
+    if (run_until(all_remember, events_for_a_wait()) || !missing) return;
     excuse_if_disks_were_lost();
     if (is_cut_short()) return;
     cluster_.judge_set().watermark()->object(
@@ -221,7 +221,7 @@ class Run {
     const auto is_back = [&] {
       return cluster_.voting().contains(id) && std::ranges::all_of(member_ids(), counts_it);
     };
-    if (run_until(is_back, plan_.liveness_events_max) || is_cut_short()) return;
+    if (run_until(is_back, events_for_a_wait()) || is_cut_short()) return;
     cluster_.judge_set().object(
         properties::kProgress,
         id,
@@ -232,7 +232,7 @@ class Run {
     ClusterClients* const clients = cluster_.clients();
     if (clients == nullptr || plan_.cluster.judges_links != 0 || is_cut_short()) return;
     heal(all_members() | NodeSet::of(clients->machine()));
-    const std::uint64_t limit = world_.events() + plan_.liveness_events_max;
+    const std::uint64_t limit = world_.events() + events_for_a_wait();
     const auto within_limit = [&](auto done) {
       return run_until(done, limit - std::min(limit, world_.events()));
     };
@@ -311,6 +311,12 @@ class Run {
       if (hooks_.interrupted && hooks_.interrupted()) return undecided("interrupted");
     }
     return !violated();
+  }
+
+  // Returns the number of events after which a wait for progress fails.  A long clog can leave more
+  // frames in flight than the plan's limit, and each of them and its answer is sent and delivered.
+  std::uint64_t events_for_a_wait() const {
+    return std::max(plan_.liveness_events_max, 4 * world_.frames_in_flight());
   }
 
   // The frequent scrubs of a run with damage make a wait costly.  So a wait ends early if the
@@ -467,7 +473,7 @@ class Run {
         if (to_ask(i)) return true;
       return met() || needs_others();
     };
-    std::uint64_t left = plan_.liveness_events_max;
+    std::uint64_t left = events_for_a_wait();
     while (!met()) {
       const std::uint64_t before = world_.events();
       if (!run_until(done, left)) break;
@@ -526,7 +532,7 @@ class Run {
     };
     const auto met = [&] { return judge.done() && catching_up_.empty(); };
     const auto done = [&] { return met() || std::ranges::any_of(ids, to_ask); };
-    const std::uint64_t limit = world_.events() + plan_.liveness_events_max;
+    const std::uint64_t limit = world_.events() + events_for_a_wait();
     while (!met() && run_until(done, limit - std::min(limit, world_.events()))) {
       for (const NodeId id : ids) {
         if (!to_ask(id)) continue;
@@ -585,7 +591,7 @@ class Run {
     const Duration span = period * kIdlePeriods;
     const std::uint64_t allowed =
         kIdleFrames * static_cast<std::uint64_t>(kIdlePeriods * plan_.world.nodes);
-    const std::uint64_t limit = world_.events() + plan_.liveness_events_max;
+    const std::uint64_t limit = world_.events() + events_for_a_wait();
     std::uint64_t most = 0;
     while (world_.events() < limit && !is_cut_short()) {
       const std::uint64_t before = world_.counters().network.sent;
@@ -635,7 +641,7 @@ class Run {
         if (!cluster_.node(id)->listener().path().empty()) deep = id;
       return deep == NodeId{} || std::ranges::none_of(member_ids(), has_place);
     };
-    if (run_until(is_flat, plan_.liveness_events_max) || is_cut_short()) return;
+    if (run_until(is_flat, events_for_a_wait()) || is_cut_short()) return;
     cluster_.judge_set().feeds()->object(
         deep, "this listener stays below another one, although a member has a free place");
   }
@@ -655,8 +661,7 @@ class Run {
         next = next.next();
       return next > judge.end();
     };
-    run_until([&] { return std::ranges::all_of(listeners(), has_written); },
-              plan_.liveness_events_max);
+    run_until([&] { return std::ranges::all_of(listeners(), has_written); }, events_for_a_wait());
     if (is_cut_short()) return;
     const std::vector<NodeId> ids = listeners();
     for (const NodeId id : ids) {
@@ -666,7 +671,7 @@ class Run {
     const auto is_open = [&](NodeId id) {
       return cluster_.node(id) && cluster_.node(id)->is_open();
     };
-    run_until([&] { return std::ranges::all_of(ids, is_open); }, plan_.liveness_events_max);
+    run_until([&] { return std::ranges::all_of(ids, is_open); }, events_for_a_wait());
     if (is_cut_short()) return;
     for (const NodeId id : ids)
       is_open(id) ? judge.check_stored(id) : judge.object(id, "this listener cannot open its disk");

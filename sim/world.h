@@ -163,6 +163,8 @@ class World final : private DiskHost, private FaultHost {
   // The size of all frames that were sent on this directed link.
   std::uint64_t bytes_sent(NodeId from, NodeId to) const { return network_.bytes_sent(from, to); }
 
+  std::uint64_t frames_in_flight() const { return network_.in_flight(); }
+
   // The time that the node's own clock shows now.
   Instant local_time(NodeId node) const { return node_of(node).clock().read(now()); }
 

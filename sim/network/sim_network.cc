@@ -97,6 +97,13 @@ Instant SimNetwork::arrival(Link& on, Instant at) const {
   return on.last_arrival;
 }
 
+std::uint64_t SimNetwork::in_flight() const {
+  std::uint64_t frames = 0;
+  for (const Link& each : links_)
+    frames += each.in_flight;
+  return frames;
+}
+
 bool SimNetwork::is_full(const Link& on, Instant now) const {
   const auto queue_bytes = static_cast<std::uint64_t>(options_.queue_bytes);
   return on.in_flight >= static_cast<std::uint64_t>(options_.queue_frames) ||

@@ -117,6 +117,9 @@ class SimNetwork {
   // Returns the number of frames in flight on the link, including held ones.
   std::uint64_t in_flight(NodeId from, NodeId to) const { return link(from, to).in_flight; }
 
+  // Returns the same for all links together.
+  std::uint64_t in_flight() const;
+
   // Returns the size of all frames that were sent on the link, including lost ones.
   std::uint64_t bytes_sent(NodeId from, NodeId to) const { return link(from, to).bytes; }
 
