@@ -118,6 +118,24 @@ TEST(Together, AVoteForAPartOfARunDoesNotCount) {
   EXPECT_EQ(cluster.wait(all[1]).position, Position{2});
 }
 
+TEST(Together, OnlyTheChosenPartOfARunIsLearned) {
+  Cluster cluster;
+  ASSERT_TRUE(cluster.elect(1).ok());
+  std::optional<Envelope> write;
+  cluster.rule = test::hold([&](const SentMessage& m) {
+    if (m.as<WriteRequest>() && m.to == NodeId{2}) write = m.envelope;
+    return m.as<WriteReply>() != nullptr;
+  });
+  const auto all = append_together(cluster, {"a", "b"});
+  cluster.run_for(Duration::milliseconds(20));
+  ASSERT_TRUE(write);
+  write->chosen = {std::get<WriteRequest>(write->body).ballot, Position{1}};
+  cluster.deliver(NodeId{2}, Codec().encode(*write));
+  cluster.run_for(Duration::milliseconds(20));
+  EXPECT_FALSE(cluster.node(2).image().missing(Position{1}));
+  EXPECT_TRUE(cluster.node(2).image().missing(Position{2}));
+}
+
 // The writes of a lost frame are repeated as one run.
 TEST(Together, AFrameOfSeveralThatIsLostIsMadeUpFor) {
   Cluster cluster;

@@ -96,6 +96,14 @@ TEST_F(AppendQueueTest, RefusedAppendsAreSentAgainInOrderOnceAllAreAnswered) {
   EXPECT_EQ(again.order, (StreamOrder{{}, 2}));
 }
 
+// A late copy must not land behind entries that are queued only after it was sent.
+TEST_F(AppendQueueTest, AnAppendWithADrawnKeyMayBeOvertakenByAnyLaterOne) {
+  connect(7);
+  queue_.append(
+      "drawn", {}, [](const auto&) {}, Instant());
+  EXPECT_EQ(std::get<AppendRequest>(next().body).order.last_sequence, UINT64_MAX);
+}
+
 TEST_F(AppendQueueTest, AnAppendThatLaterOnesHaveOvertakenFails) {
   connect(7);
   answer({1, Failed{.kind = ErrorKind::kMissing, .position = Position{9}}});
