@@ -191,6 +191,9 @@ void DurableState::Contents::lose(const Restored& restored) {
   for (const Interval& before : metadata.lost.list())
     if (before.last >= begin) learned.add(std::max(before.first, begin), before.last);
   metadata.lost = restored.metadata.lost;
+  // A copy of an older directory is written in format 4, which is the migration of any start.
+  if (metadata.stored_format() < kFormat4 && restored.metadata.confirmed_format == kFormat4)
+    metadata.confirmed_format = kFormat4;
   for (const Interval& listed : metadata.lost.list()) {
     for (const Interval& lost : restored.learned.absent(listed.first, listed.last, SIZE_MAX)) {
       learned.remove(lost.first, lost.last);
