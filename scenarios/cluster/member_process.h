@@ -66,6 +66,8 @@ class MemberProcess final : public Process {
   void begin_stand_in();
   bool step_stand_in();
 
+  bool has_stand_in() const { return stand_in_ != nullptr; }
+
   Application& application() { return application_; }
 
   // Returns the store's notes on the data that it left out when it was opened.

@@ -10,6 +10,7 @@
 #include "sim/plan/text.h"
 
 #include "properties/liveness/recovery_time.h"
+#include "scenarios/cluster/member_process.h"
 #include "scenarios/cluster/sim_server.h"
 
 namespace holdfast::scenarios {
@@ -134,13 +135,16 @@ void RecoveryWatch::on_event(const sim::TraceEvent& event) {
 
 void RecoveryWatch::survey() {
   sim::World& world = context_.world;
-  const sim::NodeSet broken =
+  sim::NodeSet broken =
       context_.faults.degraded(world.now()) | context_.faults.with_stuck_disk(world.now());
   sim::NodeSet running;
   sim::NodeSet voters;
   for (const NodeId id : context_.machines.members()) {
     if (!context_.can_step(id)) continue;
     running = running | sim::NodeSet::of(id);
+    // A stand-in takes the member's frames.
+    if (context_.machines.running(id).process->has_stand_in())
+      broken = broken | sim::NodeSet::of(id);
     if (node(id).is_ready() && context_.membership.voting().contains(id))
       voters = voters | sim::NodeSet::of(id);
   }
