@@ -316,6 +316,7 @@ class Run {
   // Returns the number of events after which a wait for progress fails.  A long clog can leave more
   // frames in flight than the plan's limit, and each of them and its answer is sent and delivered.
   std::uint64_t events_for_a_wait() const {
+    if (world_.counters().network.clogged == 0) return plan_.liveness_events_max;
     return std::max(plan_.liveness_events_max, 4 * world_.frames_in_flight());
   }
 
