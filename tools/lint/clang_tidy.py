@@ -95,7 +95,8 @@ def _analyse(tree, file, path, checks):
         cwd=tree.root, capture_output=True, text=True, env=_HUGE_PAGES | os.environ,
     )
     found = []
-    for m in re.finditer(r"^(\S+?):(\d+):\d+: (?:error|warning): (.*?) \[([\w.,-]+)\]$", run.stdout, re.M):
+    diagnostics = list(re.finditer(r"^(\S+?):(\d+):\d+: (?:error|warning): (.*?) \[([\w.,-]+)\]$", run.stdout, re.M))
+    for m in diagnostics:
         where = os.path.normpath(m.group(1)).removeprefix(f"{tree.root}/")
         check = m.group(4).replace(",-warnings-as-errors", "")
         if where in tree.files:
@@ -103,7 +104,8 @@ def _analyse(tree, file, path, checks):
         # clang stumbled inside a library, over what this file gave it.  What a library itself uses is not ours to renew.
         elif check != "clang-diagnostic-deprecated-declarations":
             found.append((path, 1, check, f"{where}:{m.group(2)}: {m.group(3)}"))
-    if run.returncode != 0 and not found:
+    # Any diagnostic makes it exit with 1, also one that is left out above.
+    if run.returncode not in (0, 1 if diagnostics else 0):
         found.append((path, 1, "clang-tidy", FAILED + (run.stdout + run.stderr).strip()[-2000:]))
     return found
 
