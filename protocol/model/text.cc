@@ -86,7 +86,7 @@ std::string ballot_text(Ballot ballot, BallotText as) {
   const std::uint64_t incarnation = ballot.value >> 8 & 0xffff;
   const bool shown = incarnation != 0 || as == BallotText::kFull;
   return number(ballot.round()) + (shown ? '.' + number(incarnation) : "") + '.' +
-         number(ballot.value & 0xff);
+         number(ballot.proposer().value);
 }
 
 std::string list_text(const MemberList& list) {

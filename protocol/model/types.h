@@ -49,6 +49,8 @@ struct Ballot {
 
   // Returns the round.  Every ballot with a higher round is higher than this ballot.
   constexpr std::uint64_t round() const { return value >> kRoundShift; }
+
+  constexpr NodeId proposer() const { return {static_cast<std::uint8_t>(value)}; }
 };
 
 // Numbers the data directories of a member.  The directory that was first initialised has the

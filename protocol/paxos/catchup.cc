@@ -25,11 +25,6 @@ std::size_t size_of(const FetchReply& reply) {
   return bytes;
 }
 
-// The low byte of a ballot is the id of its proposer.
-NodeId proposer_of(Ballot ballot) {
-  return NodeId{static_cast<std::uint8_t>(ballot.value)};
-}
-
 // Decides how long a long catch-up pauses between two rounds.  The pauses leave time for appends,
 // so there are none while nothing is appended.
 class Pace {
@@ -215,6 +210,9 @@ bool CatchUp::learn_up_to(Position to, Means means, const RetryLimit& patience) 
       continue;
     }
     window_.close();
+    // Only follow() runs without a turn.  After a timeout it needs no backoff, because the next
+    // timeout is twice as long, and the answers may merely have been late.
+    if (fetched == Fetched::kSilence && turns_ == 0) continue;
     if (means == Means::kFetch) return false;
     // A fill runs ballots to decide one missing position.  Members that were too busy to answer a
     // fetch would not keep up with many ballots either, so then only one fill runs at a time.
@@ -245,7 +243,7 @@ Position CatchUp::fetchable_upto(Position to) const {
   const LogImage& image = w_.replica.image();
   if (image.metadata().status != Status::kVoting) return to;
   const Links links(w_);
-  const bool is_arriving = links.is_receiving(links.to(proposer_of(w_.peers.chosen().ballot)));
+  const bool is_arriving = links.is_receiving(links.to(w_.peers.chosen().ballot.proposer()));
   return is_arriving ? std::min(to, image.voting_end()) : to;
 }
 
@@ -334,7 +332,10 @@ CatchUp::Fetched CatchUp::fetch_range(const FetchRequest& request, Means means, 
         sink,
         true);
     if (got.progressed || has_all()) return Fetched::kLearned;
-    if (got.answers == 0) silent_.insert(chosen);
+    if (got.answers == 0) {
+      silent_.insert(chosen);
+      window_.on_timeout();
+    }
     got.answers = 0;
     got.asked = got.answered = w_.scheduler.now();
   }
@@ -384,7 +385,7 @@ NodeId CatchUp::choose_source() {
   std::erase_if(sources, is_silent);
   // The coordinator is the busiest member, so another member is asked if possible.
   if (window_.is_on() && sources.size() > 1)
-    std::erase(sources, proposer_of(w_.peers.chosen().ballot));
+    std::erase(sources, w_.peers.chosen().ballot.proposer());
   return sources[w_.ports.random.below(RandomStream::kPeerChoice, sources.size())];
 }
 

@@ -35,8 +35,8 @@ bool CopyWindow::on_round(Duration taken, bool has_paused) {
   if (present_.positions == 0) return false;
   last_ = std::exchange(present_, {});
   // The time is capped because the timeout of fetches is derived from it, and the whole process may
-  // have been paused during the round.
-  last_round_ = std::min(taken, options_.recovery_deadline);
+  // have been paused during the round.  A time that includes a timeout would triple the next one.
+  if (!last_.has_timed_out) last_round_ = std::min(taken, options_.recovery_deadline);
   const Duration fastest = std::min(fastest_.value_or(taken), taken);
   const bool is_slow = taken > fastest * 2 + options_.heartbeat_interval / (has_paused ? 200 : 2);
   const std::size_t least = std::min(options_.fetch_bytes_max, options_.catch_up_bytes);
@@ -71,6 +71,7 @@ void CopyWindow::add_state(StateHash& hash) const {
   for (const std::size_t number :
        {bytes_, present_.positions, present_.bytes, last_.positions, last_.bytes})
     hash.add(number);
+  hash.add(std::uint64_t{present_.has_timed_out});
   hash.add(last_round_);
   hash.add(fastest_.value_or(Duration()));
 }

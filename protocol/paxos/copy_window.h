@@ -35,6 +35,9 @@ class CopyWindow {
 
   void on_reply(const FetchReply& reply);
 
+  // Reports that the present round has waited for a source that did not answer.
+  void on_timeout() { present_.has_timed_out = is_on(); }
+
   // Reports the end of a round that was answered.  Returns true if the window has grown.
   // `has_paused` says that the catch-up has paused for clients before this round.  Rounds then stay
   // short, because an append may have to wait for a whole round.
@@ -62,6 +65,7 @@ class CopyWindow {
   struct Received {
     std::size_t positions = 0;
     std::size_t bytes = 0;
+    bool has_timed_out = false;
   };
 
   Received present_;

@@ -23,7 +23,8 @@ void Replica::on_fetch(const Asker& asker, const FetchRequest& request) {
   if (held >= std::max(options_.reads_in_flight_max, kFetchesOfARound)) return;
   // A repeated fetch must not keep a slow disk busy.
   const auto is_same = [&](const auto& waiting) {
-    return waiting.first.node == asker.node && waiting.first.request == asker.request;
+    return waiting.first.boot == asker.boot && waiting.first.node == asker.node &&
+           waiting.first.request == asker.request;
   };
   if (std::ranges::any_of(waiting_fetches_, is_same)) return;
   waiting_fetches_.emplace_back(asker, request);

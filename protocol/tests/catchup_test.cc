@@ -342,6 +342,36 @@ TEST_F(CatchUpTest, FetchesWaitForAMemberThatReadsOneAtATime) {
   EXPECT_EQ(unanswered, 0);
 }
 
+TEST_F(CatchUpTest, AFetchOfANewBootIsNoRepeatOfOneThatWaits) {
+  Cluster cluster({.change = [](NodeOptions& options) {
+    options.reads_in_flight_max = 1;
+    options.keeps_marks = false;
+  }});
+  write_without_three(cluster, 4);
+  cluster.rule = test::hold([](const SentMessage& m) { return m.as<FetchRequest>() != nullptr; });
+  cluster.boot(3);
+  ASSERT_TRUE(cluster.run_until([&] { return !cluster.held.empty(); }));
+  Envelope fetch = cluster.held.front().envelope;
+  fetch.body = FetchRequest{Position{1}, Position{4}};
+  cluster.crash(3);
+  ASSERT_TRUE(cluster.append(1, "makes the others durable as learned").ok());
+  cluster.restart(1);
+  int replies = 0;
+  cluster.rule = test::drop([&](const SentMessage& m) {
+    replies += m.as<FetchReply>() != nullptr && m.to.value == 3;
+    return false;
+  });
+  cluster.hold_disk(1);
+  for (const std::uint64_t boot : {1, 2, 2, 3}) {
+    fetch.boot = {boot};
+    cluster.deliver(NodeId{1}, Codec().encode(fetch));
+  }
+  cluster.run_for(Cluster::kLatency * 2);
+  cluster.free_disk(1);
+  idle(cluster);
+  EXPECT_EQ(replies, 3);
+}
+
 TEST_F(CatchUpTest, AFillIsToldTheOutcomeByOneMember) {
   Cluster cluster;
   write_without_three(cluster, 2);
@@ -444,6 +474,34 @@ TEST_F(CatchUpTest, TheBackoffOfAFetchEndsWhenItsEntriesHaveArrived) {
   ASSERT_TRUE(cluster.append(1, "fetched").ok());
   idle(cluster);
   EXPECT_EQ(cluster.image(3).first_missing({}), Position{3});
+}
+
+TEST_F(CatchUpTest, AFetchThatHasTimedOutIsRepeatedWithoutABackoff) {
+  Cluster cluster(
+      {.change = [](NodeOptions& options) { options.backoff = Duration::seconds(60); }});
+  write_without_three(cluster, 1);
+  cluster.rule = test::drop([](const SentMessage& m) { return m.as<FetchReply>() != nullptr; });
+  cluster.boot(3);
+  ASSERT_TRUE(cluster.run_until([&] { return cluster.reached(Point::kFetchUnanswered); }));
+  cluster.rule = nullptr;
+  idle(cluster);
+  EXPECT_EQ(cluster.image(3).first_missing({}), Position{2});
+}
+
+TEST_F(CatchUpTest, ASilentSourceDoesNotProlongLaterCatchUps) {
+  Cluster cluster({.change = [](NodeOptions& options) { options.catch_up_bytes = 4 << 20; }});
+  ASSERT_TRUE(cluster.elect(1).ok());
+  const auto asks_two = [](const SentMessage& m) {
+    return m.as<FetchRequest>() && m.to.value == 2;
+  };
+  for (int round = 0; round < 5; ++round) {
+    cluster.rule = Cluster::isolate(3);
+    for (int i = 0; i < 40; ++i)
+      ASSERT_TRUE(cluster.append(1, "missed").ok());
+    cluster.rule = test::drop(asks_two);
+    cluster.run_for(NodeOptions().chosen_interval * 3);
+    ASSERT_EQ(cluster.image(3).first_missing({}), cluster.image(1).first_missing({})) << round;
+  }
 }
 
 TEST_F(CatchUpTest, AFillIsToldTruncated) {
