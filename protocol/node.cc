@@ -103,6 +103,7 @@ void Node::on_opened(StoreResult<Restored> restored) {
   HOLDFAST_CHECK(state_ == State::kOpening, state_);
   state_ = State::kAsking;
   if (callbacks_.opened) callbacks_.opened();
+  if (witness_.continues_previous_boot()) elector_.on_own_restart();
   if (!witness_.begin()) return become_ready();
   scheduler_.spawn([this] {
     witness_.ask();
@@ -285,8 +286,7 @@ bool Node::is_fenced(const Envelope& envelope) {
 // of a kind that only a coordinator sends.
 bool Node::is_by_coordinator(const Envelope& envelope) const {
   const Ballot ballot = envelope.chosen.ballot;
-  if (ballot != peers_.chosen().ballot || (ballot.value & 0xff) != envelope.sender.value)
-    return false;
+  if (ballot != peers_.chosen().ballot || ballot.proposer() != envelope.sender) return false;
   if (const auto* const beat = std::get_if<Heartbeat>(&envelope.body)) return beat->elected;
   if (const auto* const write = std::get_if<WriteRequest>(&envelope.body))
     return write->ballot == ballot;

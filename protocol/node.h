@@ -241,6 +241,10 @@ class Node final : public Process, private ReplicaListener, private StateWatch {
   // sender does not run on an older copy of its data directory (protocol/recovery/witness.h).
   bool holds_frames() const { return witness_.holds_frames(); }
 
+  // Returns NodeOptions::previous_boot for the next node of this process.  Call it when this node
+  // takes no more steps.
+  std::optional<PreviousBoot> as_previous_boot() const { return witness_.as_previous_boot(); }
+
   bool is_ready() const { return state_ == State::kReady; }
 
   // Returns true if the data directory is open and the node has not stopped.  The node may not be

@@ -21,6 +21,11 @@ bool may_stop_waiting(const WitnessWait& wait) {
   return wait.had_fault || (has_waited && (is_network_poor || wait.had_each_witness_a_fault));
 }
 
+void check_wait(JudgeSet& judges, NodeId id, const WitnessWait& wait) {
+  if (!wait.had_fault && wait.waited < wait.deadline / 2)
+    judges.object(kVoting, id, "this member stops waiting for its witnesses before their time");
+}
+
 bool starts_own_ballot(const Event& e) {
   return e.kind == EventKind::kElecting ||
          (e.kind == EventKind::kPromised && (e.word(1) & 0xff) == e.node.value);

@@ -9,7 +9,7 @@
 
 namespace holdfast::properties {
 
-// Describes a member on an older copy that has stopped waiting for its witnesses.
+// Describes a member that has stopped waiting for its witnesses.
 struct WitnessWait {
   // The time since the member's boot, and the time that it is set to wait.
   Duration waited;
@@ -30,6 +30,10 @@ struct WitnessWait {
 // True if an injected fault has made each witness unreachable, or has affected the member itself.
 // Otherwise the member should have heard from a witness.
 bool may_stop_waiting(const WitnessWait& wait);
+
+// No member knows that its disk is good, so each must wait its time.  Half of it is demanded,
+// because a clock may be fast.
+void check_wait(JudgeSet& judges, NodeId id, const WitnessWait& wait);
 
 // True if `e` shows that its node starts a ballot of its own.  No witness can prevent that.
 bool starts_own_ballot(const Event& e);

@@ -63,6 +63,16 @@ TEST(Damage, ARescueOfSoundDisksMustFindEveryChosenEntry) {
   EXPECT_EQ(run.count("backups"), 2u);
 }
 
+TEST(Copies, EveryMemberWaitsItsTimeForAWitness) {
+  const Duration deadline = Duration::seconds(1);
+  EventScript run;
+  check_wait(run.judge_set(), NodeId{1}, {.waited = deadline / 2, .deadline = deadline});
+  check_wait(run.judge_set(), NodeId{1}, {.deadline = deadline, .had_fault = true});
+  EXPECT_CLEAN(run);
+  check_wait(run.judge_set(), NodeId{1}, {.waited = deadline / 3, .deadline = deadline});
+  EXPECT_EQ(run.count("voting"), 1u);
+}
+
 TEST(Copies, OnlyAFaultLetsACopyStopWaitingForItsWitnesses) {
   const auto after = [](std::int64_t ms, WitnessWait wait) {
     wait.waited = Duration::milliseconds(ms);

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "protocol/model/types.h"
+#include "protocol/model/watermark.h"
 
 namespace holdfast {
 
@@ -26,6 +27,13 @@ struct VoterMark {
 };
 
 using VoterMarks = std::map<NodeId, VoterMark>;
+
+// The durable state with which a voter's boot has ended.  A process that starts its member again,
+// as for a repair, keeps it in memory for the next boot.
+struct PreviousBoot {
+  VoterMark mark;
+  Watermark watermark;
+};
 
 // The recent history of one directory.
 struct Lineage {

@@ -180,7 +180,8 @@ namespace holdfast {
   X(kRebuiltWithoutState, "storage: a damaged store is rebuilt without its votes", true)          \
   X(kRepairEnded, "storage: a repair ends, and the damaged files are removed", true)              \
   X(kRepairRefused, "storage: too few members for a repair", true)                                \
-  X(kListMigrated, "members: a coordinator has migrated the list of an older log", true)
+  X(kListMigrated, "members: a coordinator has migrated the list of an older log", true)          \
+  X(kBootContinued, "start: the previous boot of this process vouches for the directory", true)
 
 enum class Point : std::uint16_t {
 #define HOLDFAST_POINT_ENUMERATOR(name, text, rare) name,

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "protocol/env/check.h"
+#include "protocol/env/hash.h"
 
 #include "protocol/fiber/stack_note.h"
 #include "protocol/replica/state_names.h"
@@ -75,7 +76,8 @@ bool Elector::grant_support(const Asker& asker) {
   // still wait for a silent member until its deadline, and must not hold up others meanwhile.
   const bool has_lost = coordinator_.electing() && coordinator_.ballot() < promised();
   if (!supports() && !(has_lost && voting() && silent_ >= patience_)) return false;
-  const std::pair asked(asker.node, asker.request);
+  // The boot is part of a canvass's name, because each boot numbers its requests from the start.
+  const std::pair asked(asker.node, RequestId{mix(asker.boot.value, asker.request.value)});
   if (asked != supported_ && (favoured_for_ == 0 || gives_way_to(asker.node))) favour(asker.node);
   if (favoured_for_ == 0 || favourite_ != asker.node) return false;
   supported_ = asked;
@@ -139,6 +141,16 @@ void Elector::on_disconnect(NodeId member) {
   silent_ = std::max(silent_, patience_);
   disconnected_ = true;
   state_changed_.notify_all();
+}
+
+// If the last ballot that this member has promised is its own, the coordinator that it would wait
+// for was its previous boot.  So it acts like the members that have seen its connections end.  It
+// does not know which of them are up, and expects answers only from those that send something.
+void Elector::on_own_restart() {
+  if (!on() || promised().proposer() != w_.options.self) return;
+  silent_ = patience_;
+  disconnected_ = true;
+  absent_.set();
 }
 
 // Returns true if this member could take over as coordinator: its disk is healthy, and it lags by

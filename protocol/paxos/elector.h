@@ -96,6 +96,9 @@ class Elector {
   // Call when the connection to `member` seems to have ended.
   void on_disconnect(NodeId member);
 
+  // Call before the loops run, if this member has started again within its process.
+  void on_own_restart();
+
   // Hashes all state that affects future behaviour, so that the model checker can compare states.
   void add_state(StateHash& hash) const;
 

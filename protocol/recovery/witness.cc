@@ -26,9 +26,30 @@ bool Witness::begin() {
   marks_ = metadata.marks;
   on_members_changed();
   if (!is_on() || metadata.status == Status::kEmpty || !w_.replica.has_membership()) return false;
+  if (continues_previous_boot()) {
+    w_.ports.tracer.reach(Point::kBootContinued);
+    return true;
+  }
   for (const NodeId id : w_.members.now().members)
     if (id != w_.options.self) awaited_.insert(id);
   return !awaited_.empty();
+}
+
+// A voter's directory lists this boot last, with the count that the boot has found.
+bool Witness::continues_previous_boot() const {
+  const std::optional<PreviousBoot>& previous = w_.options.previous_boot;
+  const Lineage own = w_.replica.lineage();
+  if (!previous || !w_.replica.count() || own.boots.size() < 2) return false;
+  const VoterMark found{own.life, (own.boots.end() - 2)->nonce, own.boots.back().opened_at};
+  return found.life == previous->mark.life && found.boot == previous->mark.boot &&
+         found.count >= previous->mark.count &&
+         !w_.replica.watermark().value_or(Watermark{}).is_below(previous->watermark);
+}
+
+std::optional<PreviousBoot> Witness::as_previous_boot() const {
+  const std::optional<Lineage> lineage = w_.replica.durable_lineage();
+  if (!lineage || !w_.replica.watermark() || !awaited_.empty() || objection_) return std::nullopt;
+  return PreviousBoot{lineage->mark(), *w_.replica.watermark()};
 }
 
 void Witness::ask() {

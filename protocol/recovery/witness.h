@@ -7,7 +7,8 @@
 // remember the watermark.  A starting member asks the others which watermark they remember for it.
 // It takes no part in the protocol until all have answered or NodeOptions::witness_deadline has
 // passed.  If a remembered watermark is higher than that of the directory, the member recovers as
-// if it had lost its disk (docs/internals/protocol.md, 9.2).
+// if it had lost its disk (docs/internals/protocol.md, 9.2).  A member that starts again within
+// its process does not wait, if the directory has all that the previous boot knew to be durable.
 //
 // Members also keep a *mark* of each voter: the last state of its directory that they have heard of
 // (protocol/model/lineage.h).  Whenever two voters first meet after a restart, each checks that the
@@ -34,6 +35,13 @@ class Witness {
   // Call when the data directory is open.  Returns true if ask() must be run to completion before
   // the member does anything else.
   bool begin();
+
+  // Returns true if no other boot has used the directory since NodeOptions::previous_boot, and the
+  // directory has lost nothing of that boot.  Call it before begin().
+  bool continues_previous_boot() const;
+
+  // Returns nullopt unless this boot votes, and has finished asking without an objection.
+  std::optional<PreviousBoot> as_previous_boot() const;
 
   // Asks the other members for this member's watermark.  If the directory turns out to be an older
   // copy, the replica's status is RECOVERING afterwards.  Call only from a fiber.

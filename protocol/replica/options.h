@@ -14,6 +14,7 @@
 
 #include "protocol/env/time.h"
 
+#include "protocol/model/lineage.h"
 #include "protocol/model/member_list.h"
 #include "protocol/model/membership.h"
 #include "protocol/model/types.h"
@@ -207,6 +208,10 @@ struct NodeOptions {
   // trips.
   std::size_t window_max = 0;
   std::size_t resend_round_trips = 0;
+
+  // If this process has run the member before: what Node::as_previous_boot() returned at its end.
+  // It must never come from a disk, because it could then be as old as the directory.
+  std::optional<PreviousBoot> previous_boot{};
 
   // Returns the most positions that are in flight between members that are near each other.
   std::size_t near_window() const;

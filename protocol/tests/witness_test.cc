@@ -106,6 +106,69 @@ TEST_F(Witnesses, AGoodDirectoryWaitsOnlyForThoseThatAreAway) {
   EXPECT_EQ(noticed(), 0);
 }
 
+class OwnRestart : public Witnesses {
+ protected:
+  // Ends member 2 as its process does before a repair.
+  void end_boot() {
+    cluster.member(2).options.previous_boot = cluster.node(2).as_previous_boot();
+    cluster.crash(2);
+  }
+
+  bool is_ready_at_once() {
+    cluster.boot(2);
+    cluster.run_for(Duration::milliseconds(20));
+    return cluster.node(2).is_ready() && metadata().status == Status::kVoting;
+  }
+};
+
+TEST_F(OwnRestart, DoesNotWaitForAMemberThatIsAway) {
+  cluster.crash(3);
+  end_boot();
+  EXPECT_TRUE(is_ready_at_once());
+  EXPECT_TRUE(cluster.append(1, "more").ok());
+}
+
+TEST_F(OwnRestart, WaitsWithAnOlderCopy) {
+  end_boot();
+  cluster.crash(1);
+  cluster.crash(3);
+  cluster.member(2).image = copy;
+  EXPECT_FALSE(is_ready_at_once());
+}
+
+TEST_F(OwnRestart, WaitsIfAnotherBootHasUsedTheDirectory) {
+  end_boot();
+  ASSERT_TRUE(is_ready_at_once());
+  cluster.crash(3);
+  cluster.crash(2);
+  EXPECT_FALSE(is_ready_at_once());
+}
+
+TEST_F(OwnRestart, WaitsIfThePreviousBootWasStillWaiting) {
+  cluster.crash(1);
+  cluster.crash(3);
+  put_back();
+  end_boot();
+  EXPECT_FALSE(is_ready_at_once());
+}
+
+TEST(OwnRestartOfACoordinator, IsFollowedByAnElectionAtOnce) {
+  Cluster cluster({.change = [](NodeOptions& o) {
+    o.witness_deadline = kDeadline;
+    o.elections = Elections::kByElector;
+    o.preference = {NodeId{1}};
+  }});
+  ASSERT_TRUE(cluster.run_until([&] { return cluster.node(1).coordinating(); }));
+  cluster.run_for(kDeadline);
+  cluster.crash(3);
+  cluster.member(1).options.previous_boot = cluster.node(1).as_previous_boot();
+  cluster.restart(1);
+  cluster.node(2).on_disconnect(NodeId{1});
+  cluster.run_for(cluster.node(1).options().election_timeout / 3);
+  EXPECT_TRUE(cluster.node(1).coordinating());
+  EXPECT_FALSE(cluster.reached(Point::kCanvassRefused));
+}
+
 TEST(HeldFrames, AHeartbeatDoesNotReplaceAWrite) {
   Cluster cluster({.change = [](NodeOptions& o) {
     o.elections = Elections::kByElector;

@@ -590,7 +590,10 @@ std::optional<ExitCode> run_member(Config& config,
   daemon->use(stop);
   const ExitCode code = daemon->run_alone(signals);
   const bool may_go_on = code == ExitCode::kDone || (*member)->needs_repair();
-  if (may_go_on && !stop.arrived() && daemon->end_for_restart(config)) return std::nullopt;
+  if (may_go_on && !stop.arrived() && daemon->end_for_restart(config)) {
+    config.node.previous_boot = (*member)->node().as_previous_boot();
+    return std::nullopt;
+  }
   journal.say(Level::kInfo, "ended", {{"exit_code", std::to_string(static_cast<int>(code))}});
   return code;
 }

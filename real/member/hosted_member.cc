@@ -75,6 +75,7 @@ ExitCode HostedMemberBase::run() {
                                                  ? new StopSignals({SIGTERM, SIGINT})
                                                  : new StopSignals({SIGTERM, SIGINT, SIGHUP}));
   while (run_once(*signals)) {
+    config_.node.previous_boot = member_->node().as_previous_boot();
     ports_ = nullptr;
     host_.reset();
     {

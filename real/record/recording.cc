@@ -306,6 +306,14 @@ tl::expected<std::unique_ptr<Recording>, std::string> Recording::create(const st
   if (config.node.newcomer) impl->head.set_member(config.self->id.value);
   for (const NodeId id : config.node.membership.founders().members)
     impl->head.add_founder(id.value);
+  if (const auto& previous = config.node.previous_boot) {
+    recording::PreviousBoot& out = *impl->head.mutable_previous_boot();
+    out.set_incarnation(previous->mark.life.value);
+    out.set_boot(previous->mark.boot.value);
+    out.set_count(previous->mark.count);
+    out.set_promised(previous->watermark.promised.value);
+    out.set_end(previous->watermark.end.value);
+  }
   return std::unique_ptr<Recording>(new Recording(std::move(impl)));
 }
 

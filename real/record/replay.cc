@@ -513,11 +513,17 @@ class Replay {
   std::unique_ptr<RequestHandler> answers_;
 };
 
-// Applies to `config` what the recorded member took from its data directory.  Returns false if no
-// member can have had that identity.
+// Applies to `config` what the recorded member took from its data directory and from its previous
+// boot.  Returns false if no member can have had that identity.
 bool take_identity(const recording::Head& head, Config& config) {
   config.node.auto_initialise = head.first_start() ? AutoInitialise::kOn : AutoInitialise::kOff;
   if (head.has_member()) config.give_id(NodeId{static_cast<std::uint8_t>(head.member())});
+  if (head.has_previous_boot()) {
+    const recording::PreviousBoot& in = head.previous_boot();
+    const Incarnation life{static_cast<std::uint16_t>(in.incarnation())};
+    config.node.previous_boot = {.mark = {life, BootNonce{in.boot()}, in.count()},
+                                 .watermark = {life, Ballot{in.promised()}, Position{in.end()}}};
+  }
   std::vector<NodeId> founders;
   for (const std::uint32_t id : head.founder()) {
     if (id > 255 || id <= (founders.empty() ? 0u : founders.back().value)) return false;

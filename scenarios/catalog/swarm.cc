@@ -176,6 +176,9 @@ RunPlan draw_with_sound_files(std::uint64_t seed,
   if (plan.cluster.steady_load == Duration() &&
       sim::chance(swarm_key(seed, "vary").draw(), 300'000))
     plan.cluster.settings_vary = 1;
+  if (plan.cluster.witness_deadline != Duration() &&
+      sim::chance(swarm_key(seed, "boots").draw(), 300'000))
+    plan.cluster.boots_continue = 1;
   plan.scenario = "swarm";
   return plan;
 }

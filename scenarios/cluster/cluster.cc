@@ -416,6 +416,7 @@ void Cluster::on_point(NodeId id, Point point) {
   ++points_[static_cast<std::size_t>(point)];
   if (LinkWatch* const watch = link_watch()) watch->on_point(id, point);
   if (point == Point::kWitnessMissing) disks_.copies().on_witness_missing(id);
+  if (point == Point::kBootContinued) disks_.copies().on_boot_continued(id);
   if (point == Point::kBootAsked && node(id) != nullptr)
     recalls_.on_recall(judge_set_, id, world_.now(), node(id)->options().resend_min);
   if (point == Point::kScrubbed && disks_.damage().disk(id) != nullptr)

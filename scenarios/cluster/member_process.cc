@@ -20,7 +20,7 @@ MemberProcess::MemberProcess(
       tracer_(ports.tracer),
       eager_disk_(ports_.disk),
       non_voter_network_(ports.network, id, context.machines.life(id)),
-      node_(parts.setup.options_of(id),
+      node_(parts.setup.options_of_process(id),
             Ports{ports_.clock,
                   ports_.network,
                   context.options.canary != 0 ? eager_disk_ : ports_.disk,

@@ -36,6 +36,14 @@ NodeOptions MemberSetup::options_of(NodeId id) const {
   return options;
 }
 
+NodeOptions MemberSetup::options_of_process(NodeId id) const {
+  NodeOptions options = options_of(id);
+  const std::uint64_t draw = mix(mix(context_.seed(), context_.machines.life(id)), id.value);
+  if (context_.options.boots_continue != 0 && draw % 2 == 0)
+    options.previous_boot = context_.machines.previous_boot(id);
+  return options;
+}
+
 std::shared_ptr<ReplicaStore> MemberSetup::make_store(NodeId id,
                                                       Files& files,
                                                       Tracer* tracer) const {

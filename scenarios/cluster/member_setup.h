@@ -45,6 +45,8 @@ class MemberSetup {
 
   // These three are for the machine's present boot.
   NodeOptions options_of(NodeId id) const;
+  // The same for the member's own process, which may remember its previous boot.
+  NodeOptions options_of_process(NodeId id) const;
   std::shared_ptr<ReplicaStore> make_store(NodeId id, Files& files, Tracer* tracer) const;
   EarlierRelease::MachineContext for_earlier_release(NodeId id, Files& files) const;
 

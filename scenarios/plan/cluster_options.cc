@@ -200,6 +200,8 @@ void visit_options(Options& o, Visit&& visit) {
   visit_formats(o, visit);
   visit(count("copies.run", 0, 1, "1: a copy of a disk also runs beside its original"),
         o.copies_run);
+  visit(count("boots.continue", 0, 1, "1: half of the restarts happen within the process"),
+        o.boots_continue);
   visit(count("damage.repairs", 0, 1, "1: faults may damage files, and members repair them"),
         o.repairs);
   visit(time("copies.stand_in_at", 0, "when an empty machine stands in for member 1; 0: never"),

@@ -147,6 +147,10 @@ struct ClusterOptions : NodeOptions {
   // (cluster/copies/running_copy.h).
   std::int64_t copies_run = 0;
 
+  // If 1, half of the boots get NodeOptions::previous_boot, whatever has ended the boot before, and
+  // whatever has happened to the disk since.
+  std::int64_t boots_continue = 0;
+
   // If not 0, an empty machine takes the address of member 1 at this time, recovers in its place,
   // and is switched off.  The original keeps running.  Runs with clients ignore this setting.
   Duration stand_in_at;

@@ -5,6 +5,7 @@
 #include "protocol/model/events.h"
 
 #include "properties/rules/copies.h"
+#include "properties/safety/voting.h"
 
 namespace holdfast::scenarios {
 namespace {
@@ -26,7 +27,7 @@ bool CopyWatch::would_be_noticed(NodeId id, std::uint64_t copy) const {
 
 void CopyWatch::put_back(NodeId id, std::uint64_t copy) {
   copies_.put_back(id, copy, open_members(id), context_.machines.image(id));
-  watched_[sim::index_of(id)].had_copy = true;
+  watched_[sim::index_of(id)].had_copy = watched_[sim::index_of(id)].is_copy_new = true;
   // Only the default profile promises that the members detect a copy.
   if (!context_.has_default_profile()) copies_.clear(id);
 }
@@ -56,6 +57,7 @@ void CopyWatch::on_boot(NodeId id) {
 }
 
 void CopyWatch::on_ready(NodeId id) {
+  watched_[sim::index_of(id)].is_copy_new = false;
   if (!is_suspect(id)) return;
   HOLDFAST_CHECK(had_copy(id), id);
   if (context_.machines.node(id)->image().metadata().status != Status::kVoting)
@@ -64,22 +66,30 @@ void CopyWatch::on_ready(NodeId id) {
 }
 
 void CopyWatch::on_witness_missing(NodeId id) {
-  if (!is_suspect(id)) return;
+  if (context_.machines.node(id) == nullptr) return;
   const Watched& own = watched_[sim::index_of(id)];
   const Instant now = context_.world.now();
   const sim::NetworkOptions& network = context_.world.options().network;
   properties::WitnessWait wait{
       .waited = now - own.booted_at,
-      .deadline = context_.options.witness_deadline,
+      .deadline = context_.machines.node(id)->options().witness_deadline,
       .travel = network.delay_base + network.delay_spread + network.link_bias_max,
       .were_frames_harmed = frames_harmed() != own.frames_harmed_at_boot};
   const Duration span = wait.span_of_faults();
   wait.had_fault = context_.faults.had_fault(id, now, span);
+  properties::check_wait(context_.judges, id, wait);
+  if (!is_suspect(id)) return;
   wait.had_each_witness_a_fault =
       std::ranges::all_of(copies_.witnesses_of(id), [&](const auto& witness) {
         return context_.faults.had_fault_or_crash(witness.first, now, span);
       });
   if (properties::may_stop_waiting(wait)) copies_.gave_up_waiting(id);
+}
+
+void CopyWatch::on_boot_continued(NodeId id) {
+  if (is_suspect(id) && watched_[sim::index_of(id)].is_copy_new)
+    context_.judges.object(
+        properties::kVoting, id, "this member asks no witness about an older copy of its disk");
 }
 
 void CopyWatch::on_status(const sim::TraceEvent& status) {

@@ -40,6 +40,8 @@ class CopyWatch {
 
   // Call when the member has stopped waiting for a witness.
   void on_witness_missing(NodeId id);
+  // Call when the member does not wait for witnesses, because it trusts its previous boot.
+  void on_boot_continued(NodeId id);
 
   // Call for an event of the kind kStatus, before the membership tracker knows of it.
   void on_status(const sim::TraceEvent& status);
@@ -48,6 +50,8 @@ class CopyWatch {
  private:
   struct Watched {
     bool had_copy = false;
+    // True until a boot has become ready on the copy.
+    bool is_copy_new = false;
     Instant booted_at;
     std::uint64_t frames_harmed_at_boot = 0;
   };

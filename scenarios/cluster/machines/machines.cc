@@ -40,6 +40,7 @@ void Machines::attach(NodeId id, Running process) {
 
 void Machines::detach(NodeId id) {
   HOLDFAST_REQUIRE(node(id) != nullptr, id);
+  machine(id).previous_boot = node(id)->as_previous_boot();
   machine(id).running = {};
 }
 

@@ -3,6 +3,7 @@
 // The machines of a simulated cluster: what runs on each now, and what outlasts its processes.
 
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "protocol/node.h"
@@ -49,6 +50,10 @@ class Machines {
 
   std::uint16_t disks_lost(NodeId id) const { return machine(id).disks_lost; }
 
+  const std::optional<PreviousBoot>& previous_boot(NodeId id) const {
+    return machine(id).previous_boot;
+  }
+
   bool is_catching_up(NodeId id) const { return machine(id).is_catching_up; }
 
   // The contents of the disk, in runs that use the in-memory store.
@@ -73,6 +78,7 @@ class Machines {
     Running running;
     storage::MemoryImage image;
     properties::DurableState durable;
+    std::optional<PreviousBoot> previous_boot;
     std::uint64_t life = 0;
     std::uint16_t disks_lost = 0;
     bool is_catching_up = false;

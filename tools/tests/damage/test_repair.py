@@ -190,9 +190,12 @@ def test_a_flipped_bit_at_each_member_heals_under_load(members, megabytes):
           f" lost positions {lost}; fetched bytes {fetched}")
 
 
-def test_a_repair_in_place_fails_no_append_while_another_member_is_down(members):
-    members.edit('scrub_interval = "1s"', 'scrub_interval = "1d"')
+def test_a_repair_in_place_fails_no_append_while_another_member_is_down(members, simulator):
+    # A repair that waited for the member that is down would not end in time.
+    members.edit('scrub_interval = "1s"', 'scrub_interval = "1d"\nwitness_deadline = "1h"')
     members.found().fill(6000)
+    members.restart(1, "--record", str(members.folder / "recording"))
+    members.await_ready(1)
     members.stop(3)
     load = Load(members)
     members.flip(1, 2000)
@@ -214,6 +217,8 @@ def test_a_repair_in_place_fails_no_append_while_another_member_is_down(members)
     assert re.search(r"tables=\S*\d+\.ldb ", members.event(1, "rebuilt"))
     assert members.status(1)["incarnation"] == 0 and members.metric(1, "repairing") == 0
     assert members.read(1) == (digest_of(6000), load.acknowledged)
+    members.stop(1)
+    simulator("replay", members.folder / "recording.2")
 
 
 def test_a_command_that_locks_the_directory_between_two_boots_does_not_end_the_member(members):
