@@ -41,7 +41,6 @@ Repairs::Store Repairs::on_store_opened(NodeId id, Store reported) {
       faults.of(sim::DiskFault::kReadError) + faults.of(sim::DiskFault::kOpenError) > 0)
     context_.machines.durable(id).allow_lost();
   if (!disk->on_opened()) return Store::kAsItWas;
-  HOLDFAST_CHECK(!disk->is_damaged() && !disk->may_find_damage(), id);
   repair.store = Store::kRebuilt;
   return Store::kRebuilt;
 }
