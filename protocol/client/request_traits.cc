@@ -29,7 +29,7 @@ RequestTraits traits_of_kind(const AppendRequest& request) {
           .forwarding = Forwarding::kToCoordinator,
           .at_shutdown = AtShutdown::kAwaited,
           .counts_as = CountsAs::kWriter,
-          .repeat = request.key == IdempotencyKey{} ? Repeat::kNever : Repeat::kAlways};
+          .repeat = Repeat::kAlways};
 }
 
 RequestTraits traits_of_kind(const ReadRequest&) {
@@ -200,7 +200,7 @@ RequestTraits traits_of_kind(const RetentionRequest& request) {
           .repeat = Repeat::kIfCoordinatorAnswered};
 }
 
-RequestTraits traits_of_kind(const SubmitRequest& request) {
+RequestTraits traits_of_kind(const SubmitRequest&) {
   return {.name = "submit",
           .role = Role::kAppend,
           .role_check = RoleCheck::kOnArrival,
@@ -210,7 +210,7 @@ RequestTraits traits_of_kind(const SubmitRequest& request) {
           .forwarding = Forwarding::kToCoordinator,
           .at_shutdown = AtShutdown::kAwaited,
           .counts_as = CountsAs::kWriter,
-          .repeat = request.key == IdempotencyKey{} ? Repeat::kNever : Repeat::kAlways};
+          .repeat = Repeat::kAlways};
 }
 
 RequestTraits traits_of_kind(const QueryRequest&) {

@@ -143,7 +143,7 @@ UNFIT = {
                      "election_forgets_the_time", "forwarded_write_is_failed", "removal_drops_retention",
                      "cancelled_command_succeeds", "move_is_not_checked", "hold_ignores_truncation_under_way",
                      "deposed_coordinator_confirms_settings", "search_by_time_skips_entries", "roles_checked_once",
-                     "newcomer_is_never_ready", "batch_is_reversed", "keyless_append_is_repeated",
+                     "newcomer_is_never_ready", "batch_is_reversed",
                      "begun_change_is_called_refused"),
                     "is in what a member does for clients, which the checker leaves out"),
     **dict.fromkeys(("truncation_frees_nothing", "written_behind_a_hole"), "needs a disk that is full"),

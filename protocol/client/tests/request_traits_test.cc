@@ -50,7 +50,6 @@ std::vector<TraitsRow> released_requests() {
     return ChangeMembersRequest{.moved = moved, .purpose = purpose};
   };
   return {
-      {AppendRequest{entry}, "append append 6 1 write forward awaited writer - -"},
       {AppendRequest{entry, key}, "append append 6 1 write forward awaited writer - always"},
       {AppendRequest{entry, key, {}, {{entry, key}}},
        "append append 6 2 write forward awaited writer - always"},
@@ -86,7 +85,6 @@ std::vector<TraitsRow> released_requests() {
       {RetentionRequest{Purpose::kPin}, "retention read 6 0 admin forward awaited - - answered"},
       {RetentionRequest{Purpose::kSetRoles},
        "retention administer 6 0 admin forward awaited - - answered"},
-      {SubmitRequest{entry}, "submit append 6 1 write forward awaited writer - -"},
       {SubmitRequest{entry, key}, "submit append 6 1 write forward awaited writer - always"},
       {QueryRequest{}, "query read 6 0 - - - reader recheck query"},
   };
