@@ -154,6 +154,21 @@ TEST(Together, AFrameOfSeveralThatIsLostIsMadeUpFor) {
   EXPECT_THAT(cluster.trace.disagreements, IsEmpty());
 }
 
+TEST(Together, SingleWritesThatAreDueTogetherAreRepeatedInOneFrame) {
+  Cluster cluster;
+  ASSERT_TRUE(cluster.elect(1).ok());
+  std::vector<std::size_t> writes;
+  cluster.rule = drop([&](const SentMessage& m) {
+    const auto* request = m.as<WriteRequest>();
+    if (request) writes.push_back(request->count());
+    return request && writes.size() <= 4;
+  });
+  const auto first = cluster.start_append(1, "a");
+  const auto second = cluster.start_append(1, "b");
+  EXPECT_TRUE(cluster.wait(first).ok() && cluster.wait(second).ok());
+  EXPECT_THAT(writes, ElementsAre(1, 1, 1, 1, 2, 2));
+}
+
 // Overloaded members drop writes and requests for their status.  The writes are due at different
 // moments, but share the growing pause between the large repeats to a member.
 TEST(Together, LargeWritesAreRepeatedWhenAnOverloadEnds) {

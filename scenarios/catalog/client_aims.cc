@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <optional>
 
 #include "scenarios/catalog/shares.h"
 
@@ -11,17 +10,6 @@ namespace {
 
 // The member that is away during a move, or whose disk stalls while the roles change.
 constexpr NodeId kBehind{3};
-constexpr Duration kMillisecond = Duration::milliseconds(1);
-
-// For a run with a restored log, returns the time at which member kBehind loses its disk.  Such a
-// log begins with entries that have no timestamp.  Just after the loss, clients ask that member to
-// follow the log from a later time on, while it does not have the later entries yet.
-std::optional<Duration> loss_before_tails(const RunPlan& plan, Aim aim) {
-  if (aim != Aim::kNone || plan.cluster.clients.restored_entries == 0 ||
-      members_in(plan.world, plan.cluster) - plan.cluster.newcomers < kBehind.value)
-    return std::nullopt;
-  return plan.world.length * 3 / 4;
-}
 
 }  // namespace
 
@@ -64,18 +52,12 @@ void adapt_to_aim(ClusterOptions& options, Aim aim) {
 }
 
 void add_faults_of_aim(std::vector<sim::Fault>& faults, const RunPlan& plan, Aim aim) {
-  if (const auto at = loss_before_tails(plan, aim)) {
-    faults.push_back(
-        {.kind = sim::FaultKind::kWipe, .at = *at, .duration = kMillisecond, .target = kBehind});
-  } else if (aim == Aim::kSilentMove || aim == Aim::kOldRoles) {
-    faults.push_back(
-        {.kind = aim == Aim::kOldRoles ? sim::FaultKind::kDiskStall : sim::FaultKind::kCrashLost,
-         .at = plan.world.length / 8,
-         .duration = plan.world.length * 7 / 8,
-         .target = kBehind});
-  } else {
-    return;
-  }
+  if (aim != Aim::kSilentMove && aim != Aim::kOldRoles) return;
+  faults.push_back(
+      {.kind = aim == Aim::kOldRoles ? sim::FaultKind::kDiskStall : sim::FaultKind::kCrashLost,
+       .at = plan.world.length / 8,
+       .duration = plan.world.length * 7 / 8,
+       .target = kBehind});
   std::ranges::stable_sort(faults, {}, &sim::Fault::at);
 }
 
@@ -85,14 +67,7 @@ void add_operations_of_aim(std::vector<Operation>& operations,
   using enum OperationKind;
   const Duration at = plan.world.length / 7;
   const Aim aim = aim_of(run);
-  if (const auto loss = loss_before_tails(plan, aim)) {
-    for (std::int64_t i = 1; i <= 12; ++i) {
-      if (i <= 3)
-        operations.push_back({.at = at * i, .node = kBehind, .kind = kRpcRead, .arg = 30});
-      operations.push_back(
-          {.at = *loss + kMillisecond * (1 + i * i), .node = kBehind, .kind = kRpcTail, .arg = 1});
-    }
-  } else if (aim == Aim::kSilentMove) {
+  if (aim == Aim::kSilentMove) {
     std::erase_if(operations, [](const Operation& each) { return each.kind == kMemberMove; });
     operations.push_back({.at = at, .node = NodeId{1}, .kind = kRenumber, .arg = 2});
   } else if (aim == Aim::kOldRoles) {

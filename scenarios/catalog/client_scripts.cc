@@ -103,8 +103,11 @@ class Timetable {
   }
 
   // Restarts all machines, which moves their entries into LevelDB's table files, and then damages
-  // the files of all of them.
+  // the files of all of them.  If the clients are cut off meanwhile, the last entries are lost,
+  // without which no member can be elected.
   void damage_all_copies() {
+    const NodeId clients = sim::node_at(static_cast<unsigned>(machines_.size()));
+    if (sim::chance(key_.draw(), 500'000)) cut(600, 1500, clients, machines_);
     for_each_node(machines_, [&](NodeId id) {
       strike(800, 801, id, sim::FaultKind::kRestart);
       for (std::uint64_t i = 0; i < 8; ++i) {

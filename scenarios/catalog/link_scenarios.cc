@@ -169,6 +169,15 @@ class LinkPlan {
                             .target = sim::Role::kCoordinator});
   }
 
+  // Unlike a kill, this ends no connection, so a transfer just stands still.
+  void lose_power(Duration at) {
+    plan_.faults.push_back({.kind = sim::FaultKind::kCrashLost,
+                            .at = at,
+                            .duration = ms(30'000),
+                            .target = sim::Role::kCoordinator});
+    at_ = at_ + ms(8000);
+  }
+
   void stall_disks(Duration at,
                    Duration time,
                    std::initializer_list<std::uint8_t> members = {1, 2, 3}) {
@@ -194,6 +203,7 @@ class LinkPlan {
         add(at_, OperationKind::kAppendLarge, kib);
       }
     }
+    if (has("power", 15)) lose_power(at_ + time_for(largest_kib()) / 2 + trip());
     at_ = at_ + time_for(kib_ - before) * (5 + readers_) + ms(3000) + trip() * 25;
   }
 
