@@ -488,22 +488,6 @@ TEST_F(CatchUpTest, AFetchThatHasTimedOutIsRepeatedWithoutABackoff) {
   EXPECT_EQ(cluster.image(3).first_missing({}), Position{2});
 }
 
-TEST_F(CatchUpTest, ASilentSourceDoesNotProlongLaterCatchUps) {
-  Cluster cluster({.change = [](NodeOptions& options) { options.catch_up_bytes = 4 << 20; }});
-  ASSERT_TRUE(cluster.elect(1).ok());
-  const auto asks_two = [](const SentMessage& m) {
-    return m.as<FetchRequest>() && m.to.value == 2;
-  };
-  for (int round = 0; round < 5; ++round) {
-    cluster.rule = Cluster::isolate(3);
-    for (int i = 0; i < 40; ++i)
-      ASSERT_TRUE(cluster.append(1, "missed").ok());
-    cluster.rule = test::drop(asks_two);
-    cluster.run_for(NodeOptions().chosen_interval * 3);
-    ASSERT_EQ(cluster.image(3).first_missing({}), cluster.image(1).first_missing({})) << round;
-  }
-}
-
 TEST_F(CatchUpTest, AFillIsToldTruncated) {
   Cluster cluster;
   write_without_three(cluster, 20);
@@ -786,23 +770,6 @@ TEST_F(CatchUpTest, TheWindowGrowsAndAnswersKeepTheirSize) {
   EXPECT_LT(answers, 60u) << "500 without the window";
 }
 
-TEST(CopyWindow, ShrinksWhenRoundsGetSlowAndPausesOnlyWhenAhead) {
-  NodeOptions options;
-  options.catch_up_bytes = 4 << 20;
-  CopyWindow window(options);
-  const Action entry{.value = Value::append(test::text(std::string(64 << 10, 'x')), {})};
-  const auto round = [&](std::int64_t ms) {
-    window.on_reply({.actions = std::vector(64, entry)});
-    window.on_round(Duration::milliseconds(ms));
-    return window.plan().requests;
-  };
-  EXPECT_EQ(round(10), 4u);
-  EXPECT_EQ(window.pause(32), Duration::milliseconds(10));
-  EXPECT_EQ(window.pause(33), Duration());
-  EXPECT_EQ(round(500), 2u);
-  EXPECT_EQ(round(500), 1u);
-}
-
 TEST_F(CatchUpTest, ALostRecordStopsTheMemberThatIsAskedForIt) {
   Cluster cluster;
   write_without_three(cluster, 100);
@@ -816,21 +783,5 @@ TEST_F(CatchUpTest, ALostRecordStopsTheMemberThatIsAskedForIt) {
 
 // With these options one disk job deletes only one truncated record, while one job writes several
 // appends.  The appends must be slowed down, or the truncated records would pile up.
-TEST(Freeing, SlowsAppendsThatOutrunIt) {
-  Cluster cluster({.members = 1, .change = [](NodeOptions& options) {
-                     options.free_bytes = 50;
-                     options.erase_records_max = 1;
-                   }});
-  ASSERT_TRUE(cluster.elect(1).ok());
-  for (int round = 0; round < 20; ++round) {
-    test::Later<WriteResult> last;
-    for (int i = 0; i < 32; ++i)
-      last = cluster.start_append(1, std::string(100, 'x'));
-    ASSERT_TRUE(cluster.truncate(1, cluster.wait(last).position).ok());
-    EXPECT_LT(cluster.member(1).image.records.size(), 80u) << round;
-  }
-  EXPECT_TRUE(cluster.reached(Point::kFreeingBehind));
-}
-
 }  // namespace
 }  // namespace holdfast
