@@ -3,12 +3,21 @@
 #include <algorithm>
 #include <utility>
 
+#include "protocol/env/hash.h"
 #include "protocol/env/lowered_limits.h"
 
 #include "protocol/model/points.h"
 
 namespace holdfast {
 namespace {
+
+// All writes of a term share one request id, and so do recalls.  Returns the position that tells
+// their replies apart.
+Position subject_of(const Message& reply) {
+  if (const auto* const write = std::get_if<WriteReply>(&reply)) return write->position;
+  const auto* const recall = std::get_if<RecallReply>(&reply);
+  return recall == nullptr || recall->votes.empty() ? Position{} : recall->votes.front().position;
+}
 
 // Returns true if `message` is valid only while its sender keeps the same disk, as a vote or a
 // promise is.  Other replies, such as learned values and IGNORED, stay true if the disk is lost.
@@ -131,16 +140,17 @@ void Peers::broadcast(RequestId request,
 void Peers::answer(const Asker& asker, Message message) {
   HOLDFAST_REQUIRE(asker.node != options_.self);
   const FrameLabel label = label_of(message);
+  const Position subject = subject_of(message);
   Frame frame = codec_.encode(envelope(asker.request, asker.boot, std::move(message)));
   constexpr std::size_t kLargeBytes = 16 << 10;
-  if (frame->size() > lowered(Limit::kLargeReply, kLargeBytes) && is_queued(asker, frame->size()))
-    return;
+  const bool is_large = frame->size() > lowered(Limit::kLargeReply, kLargeBytes);
+  if (is_large && is_queued(asker, mix(subject.value, frame->size()))) return;
   ports_.network.send_labelled(asker.node, std::move(frame), label);
 }
 
-// Returns true if a reply of this size to this request may still be on the link.  Otherwise notes
-// that such a reply is sent now.
-bool Peers::is_queued(const Asker& asker, std::size_t bytes) {
+// Returns true if a reply with this digest of its position and size may still be on the link for
+// this request.  Otherwise notes that such a reply is sent now.
+bool Peers::is_queued(const Asker& asker, std::size_t digest) {
   const LinkView link = ports_.network.view_of(asker.node);
   const Instant now = ports_.clock.now();
   // A reply has left the link once it is older than the oldest frame that is still queued.  The
@@ -151,7 +161,7 @@ bool Peers::is_queued(const Asker& asker, std::size_t bytes) {
            (!link.is_paced || now - reply.second > link.queued_for * 2);
   });
   return link.is_paced &&
-         !large_replies_.try_emplace({asker.node, asker.boot, asker.request, bytes}, now).second;
+         !large_replies_.try_emplace({asker.node, asker.boot, asker.request, digest}, now).second;
 }
 
 std::optional<Envelope> Peers::accept(const Frame& frame) {

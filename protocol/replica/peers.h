@@ -125,7 +125,7 @@ class Peers {
   Envelope envelope(RequestId request, BootNonce echo, Message message) const;
   void broadcast(const Envelope& envelope);
   void send(NodeId to, const Envelope& envelope);
-  bool is_queued(const Asker& asker, std::size_t bytes);
+  bool is_queued(const Asker& asker, std::size_t digest);
   void see(const Incarnations& known);
   Incarnations untold(const Incarnations& known) const;
   void tell_outdated(NodeId member);
@@ -145,7 +145,7 @@ class Peers {
   std::function<void(NodeId)> succeeded_;
   std::function<std::optional<std::uint64_t>()> count_;
   ChosenUpto chosen_;
-  // When each large reply that may still be queued was sent, by receiver, request and size.
+  // When each large reply that may still be queued was sent, by receiver, request and digest.
   std::map<std::tuple<NodeId, BootNonce, RequestId, std::size_t>, Instant> large_replies_;
 };
 

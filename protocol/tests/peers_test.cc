@@ -22,7 +22,10 @@ class RecordingNetwork final : public Network {
  public:
   void send(NodeId to, Frame frame) override { sent.emplace_back(to, std::move(frame)); }
 
+  LinkView view_of(NodeId) override { return link; }
+
   std::vector<std::pair<NodeId, Frame>> sent;
+  LinkView link;
 };
 
 NodeOptions options_of(std::uint8_t self) {
@@ -162,6 +165,18 @@ TEST(Peers, DropsDamagedFrames) {
   }
   Member two(2);
   EXPECT_FALSE(two.peers->accept(std::make_shared<const std::string>()));
+}
+
+TEST(Peers, OnlyTheSameLargeReplyIsLeftOutWhileItIsQueued) {
+  Member one(1);
+  one.network.link = {.is_paced = true};
+  const Asker asker{NodeId{2}, BootNonce{5}, RequestId{7}};
+  for (const std::uint64_t position : {1, 1, 2}) {
+    const Action vote{.position = Position{position},
+                      .value = Value::append(test::text(std::string(20'000, 'x')), {})};
+    one.peers->answer(asker, RecallReply{.watermark = {}, .votes = {vote}});
+  }
+  EXPECT_EQ(one.network.sent.size(), 2u);
 }
 
 TEST(Peers, AnswersEchoTheBootThatAsked) {
