@@ -171,7 +171,13 @@ void StateTracker::apply(const WriteBatch& batch, Position learned_below) {
     unlearned_.erase(action.position, run.last());
     state_.learned.add(action.position, run.last());
     if (action.value->type == ValueType::kAppend) continue;
-    if (const auto begin = begin_made_by(action); begin > state_.begin) state_.begin = *begin;
+    // Of several truncations to one position the first counts, as it does at a start.
+    const auto begin = begin_made_by(action);
+    if (!begin || begin->position < state_.begin.position) continue;
+    const std::optional<Position> known = state_.begin.made_at;
+    if (begin->position > state_.begin.position || !known ||
+        begin->made_at.value_or(*known) < known)
+      state_.begin = *begin;
   }
   const Position begin = state_.begin.position;
   if (begin > Position{0}) state_.learned.remove({0}, begin.previous());

@@ -18,9 +18,11 @@ void LearnedState::raise_begin(const Action& action, Position begin) {
   Begin& known = state_.begin;
   // Several records may truncate the log to the same `begin`.  Among the ones that know the
   // position of the TRUNCATE entry (`made_at`), the record at the lowest position is used.  This
-  // makes the result independent of the order of the calls, in which votes can come late.
+  // makes the result independent of the order of the calls, in which votes can come late.  A
+  // repair may write that record again.
   const bool same = begin == known.position && made_at;
-  if (begin > known.position || (same && (!known.made_at || action.position < state_.begin_from))) {
+  if (begin > known.position ||
+      (same && (!known.made_at || action.position <= state_.begin_from))) {
     known = {begin, made_at};
     state_.begin_from = action.position;
   }
