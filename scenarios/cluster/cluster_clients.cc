@@ -323,7 +323,7 @@ void ClusterClients::check_links(const Node& node) {
 }
 
 // True if damage has destroyed a member's entry that no other member has.  In addition, all members
-// must be voters, no member may coordinate, and no fault may have begun or ended for a long time.
+// must be linked voters, none may coordinate, and no fault may have begun or ended for long.
 bool ClusterClients::is_entry_lost_everywhere() const {
   if (host_.options.repairs == 0 || !conditions_ || !conditions_->overdue() ||
       !host_.coordinators().empty())
@@ -341,7 +341,12 @@ bool ClusterClients::is_entry_lost_everywhere() const {
                                  [&](const auto* each) { return each->missing(lost.last); });
     });
   };
-  return std::cmp_equal(images.size(), members.size()) &&
+  bool are_linked = true;
+  for_each_node(members, [&](NodeId one) {
+    for_each_node(members - sim::NodeSet::of(one),
+                  [&](NodeId other) { are_linked &= world_.linked(one, other); });
+  });
+  return are_linked && std::cmp_equal(images.size(), members.size()) &&
          std::ranges::any_of(images, has_lost_last_copy);
 }
 
