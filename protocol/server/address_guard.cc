@@ -83,6 +83,18 @@ class AddressGuard::Check {
   void check_state() const {
     HOLDFAST_CHECK(late_.is_set(), number_);
     non_voter_port_.check_state();
+    const auto& asked = std::get<ChangeMembersRequest>(request_.body);
+    const std::size_t named = asked.add.size() + asked.also_moved.size() + (asked.moved ? 1U : 0U);
+    HOLDFAST_CHECK(asked.needs_no_quorum() || client_addresses_.size() + machines_.size() <= named,
+                   number_);
+    // The other members are called only while their silence can excuse that of `client_`.
+    HOLDFAST_CHECK(others_.empty() || (client_ != nullptr && may_be_silent_), number_);
+    for (const auto& [member, other] : others_)
+      other->check_state();
+    if (client_ == nullptr) return;
+    HOLDFAST_CHECK(!round_.is_set(), number_);
+    if (!silence_) return client_->check_state();
+    HOLDFAST_CHECK(!client_->is_up() && !others_.empty(), number_);
   }
 
  private:

@@ -515,6 +515,8 @@ void Forwarder::check_state() const {
   HOLDFAST_CHECK(parts == further_parts_, parts, further_parts_);
   HOLDFAST_CHECK(writes_.empty() || timer_.is_set(), writes_.size());
   HOLDFAST_CHECK(is_local() || unanswered_ <= responses_due_, unanswered_, responses_due_);
+  HOLDFAST_CHECK(is_local() || unanswered_ == 0 || silent_since_ <= heard_at_, unanswered_);
+  HOLDFAST_CHECK(!calling_since_ || *calling_since_ <= called_at_, called_at_);
   if (connection_ == nullptr) {
     HOLDFAST_CHECK(responses_due_ == 0, responses_due_);
     return;
@@ -522,6 +524,9 @@ void Forwarder::check_state() const {
   HOLDFAST_CHECK(!is_local());
   HOLDFAST_CHECK(guess_state_ != Guess::kAsked || responses_due_ > 0);
   HOLDFAST_CHECK(!connection_->is_up() || !calling_since_);
+  // Neither silence nor progress carries over from an earlier connection.
+  HOLDFAST_CHECK(responses_due_ == 0 || silent_since_ >= called_at_, silent_since_, called_at_);
+  HOLDFAST_CHECK(!moved_at_ || *moved_at_ >= called_at_, called_at_);
   connection_->check_state();
 }
 

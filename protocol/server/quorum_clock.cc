@@ -168,6 +168,11 @@ void QuorumClock::warn(ClockReadings::Now now) {
 
 void QuorumClock::check_state() const {
   HOLDFAST_CHECK(timer_.is_set());
+  // No request was overdue when the last round began, or its member would never be asked again.
+  for (const auto& [member, request] : requests_) {
+    HOLDFAST_CHECK(next_round_ <= request.asked + kRequestTimeout + interval_ * kIntervalsAtRest,
+                   member);
+  }
 }
 
 }  // namespace holdfast::protocol_server

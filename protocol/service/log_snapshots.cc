@@ -23,12 +23,15 @@ void SnapshotPause::note_failure(Cause cause) {
 }
 
 void SnapshotPause::note_success() {
+  // Every snapshot begins with a mark, which counts as an attempt.
+  HOLDFAST_CHECK(attempted_at_.has_value());
   attempted_at_.reset();
   failures_ = 0;
   last_ = {};
 }
 
 bool SnapshotPause::is_pausing() const {
+  HOLDFAST_CHECK(failures_ > 0 || (last_.why.empty() && last_.needed_bytes == 0));
   if (!attempted_at_) return false;
   const bool will_fail = setup_.missing_for(last_.needed_bytes) > 0 || last_.is_lasting;
   HOLDFAST_CHECK(!will_fail || failures_ > 0);
@@ -85,6 +88,9 @@ void LogSnapshots::add_command(const Entry& entry) {
 void LogSnapshots::check_state() const {
   HOLDFAST_CHECK(latest_.command_bytes <= command_bytes_, latest_.command_bytes, command_bytes_);
   HOLDFAST_CHECK(latest_.vote.at <= latest_.mark, latest_.vote.at, latest_.mark);
+  // A whole snapshot decides about all commands that were skipped below it.
+  if (const auto& skipped = comparison_.skipped())
+    HOLDFAST_CHECK(*skipped >= latest_.vote.at, *skipped, latest_.vote.at);
   if (!unfinished_) return;
   HOLDFAST_CHECK(unfinished_->mark >= latest_.mark, unfinished_->mark, latest_.mark);
   HOLDFAST_CHECK(unfinished_->command_bytes <= command_bytes_, unfinished_->command_bytes);

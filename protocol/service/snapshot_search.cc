@@ -27,8 +27,11 @@ bool SnapshotSearch::has_passed_over() const {
 
 void SnapshotSearch::check_state() const {
   HOLDFAST_CHECK(goal_ == Goal::kAnySnapshot || uses_.cursor.is_searching());
-  if (uses_.cursor.is_searching())
-    HOLDFAST_CHECK(searched_ <= uses_.cursor.unread(), searched_, uses_.cursor.unread());
+  if (!uses_.cursor.is_searching()) return;
+  HOLDFAST_CHECK(searched_ <= uses_.cursor.unread(), searched_, uses_.cursor.unread());
+  // Only a search collects pieces, so it cannot finish a snapshot whose mark was applied before it.
+  if (const auto& unfinished = uses_.snapshots.unfinished())
+    HOLDFAST_CHECK(unfinished->mark >= uses_.cursor.applied(), unfinished->mark);
 }
 
 void SnapshotSearch::take(const Follower::Batch& batch) {
@@ -109,6 +112,7 @@ void SnapshotSearch::restore(const ServiceRecord& end) {
   const bool is_same = saves_as(end);
   uses_.snapshots.adopt();
   uses_.comparison.restore(end);
+  HOLDFAST_CHECK(!uses_.comparison.is_suspended(), mark);
   if (!is_same)
     uses_.comparison.note_difference({end.mark, end.mark}, "the snapshot that it has restored");
   goal_ = Goal::kAnySnapshot;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "protocol/env/check.h"
 #include "protocol/env/lowered_limits.h"
 
 #include "protocol/node.h"
@@ -108,6 +109,7 @@ StoreResult<void> BackupRestorer::fill_below(Position slot) {
 }
 
 StoreResult<void> BackupRestorer::put(Position slot, Value value) {
+  HOLDFAST_CHECK(!batch_.empty() || bytes_ == 0, bytes_);
   bytes_ += value.size();
   batch_.actions.emplace_back(Action{.position = slot,
                                      .promised = kRestoredBallot,

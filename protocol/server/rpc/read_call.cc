@@ -136,6 +136,8 @@ void RpcReadCall::take_page(const Response& response, Position to) {
   charge_ = std::move(*charge);
   next_ = page.next.value_or(to.next());
   if (reading_.since_ms && !page.entries.empty() && !skip_to_time(page)) return written();
+  // Once an entry is sent, skipping a later one would leave a hole in the stream.
+  HOLDFAST_CHECK(page.entries.empty() || !reading_.since_ms, next_);
   page.next = next_;
   write(page);
 }
