@@ -363,11 +363,19 @@ void AppendQueue::check_state() const {
   HOLDFAST_CHECK(next_to_send_ <= last_id_ + 1, next_to_send_, last_id_);
   for (const auto& [id, pending] : pending_) {
     HOLDFAST_CHECK(pending.sent || id >= next_to_send_, id, next_to_send_);
+    // After a refusal, the appends behind the refused one may still be in flight.
+    HOLDFAST_CHECK(!pending.sent || id < next_to_send_ || (awaits_answers_ && id > next_to_send_),
+                   id,
+                   next_to_send_);
+    HOLDFAST_CHECK(pending.is_repeat == (pending.last_sequence == nullptr), id);
     HOLDFAST_CHECK(pending.deadline >= pending_.begin()->second.deadline, id);
   }
+  HOLDFAST_CHECK(!awaits_answers_ || pending_.empty() || next_to_send_ <= last_id_, last_id_);
   const bool awaits_reply = awaits_status_ || has_unanswered();
   HOLDFAST_CHECK(!awaits_reply || silent_since_.has_value());
   HOLDFAST_CHECK(is_connected() || (!silent_since_ && counts_.empty()), counts_.size());
+  // Without a connection the position counts as outdated, however early the time is.
+  HOLDFAST_CHECK(is_connected() || !chosen_.is_recent(route_.options(), Instant{}));
 }
 
 }  // namespace holdfast::protocol_client

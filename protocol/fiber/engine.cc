@@ -205,6 +205,7 @@ void Engine::run_body(FiberState& fiber) {
 void Engine::finish(FiberState& fiber) {
   HOLDFAST_CHECK(!fiber.armed() && !fiber.waits_in);
   HOLDFAST_CHECK(!fiber.note, "a note outlives the frame that it names");
+  HOLDFAST_CHECK(!fiber.body, "a handle would keep the captures of a finished fiber alive");
   fiber.phase = Phase::kDone;
   if (!fiber.stack.empty()) pool().give_back(fiber.stack);
   (fiber.older ? fiber.older->younger : oldest_) = fiber.younger;
@@ -230,6 +231,7 @@ void Engine::check_state() const {
     ++all;
     armed += fiber->armed() ? 1 : 0;
     HOLDFAST_CHECK(!fiber->armed() || fiber->phase == Phase::kWaiting, fiber->phase);
+    HOLDFAST_CHECK(!fiber->notified_by || fiber->phase == Phase::kReady, fiber->phase);
   }
   HOLDFAST_CHECK(all == fibers_ && armed == timers_.size(), all, fibers_, armed, timers_.size());
   // While a fiber is ready, the next run() has yet to set the alarm.

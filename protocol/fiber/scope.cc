@@ -23,6 +23,7 @@ Scope::~Scope() {
 Fiber Scope::spawn(std::function<void()> body) {
   if (children_.size() >= forget_at_) forget_done();
   children_.push_back(scheduler_.spawn(std::move(body)));
+  HOLDFAST_CHECK(children_.size() <= forget_at_, children_.size(), forget_at_);
   return children_.back();
 }
 

@@ -100,6 +100,8 @@ class Mesh::Link {
   // beside the connected process.
   bool is_copy(std::uint64_t caller) const { return up_ && caller == copy_; }
 
+  bool is_verifying() const { return probe_late_.is_set(); }
+
   // Returns the number that identifies the process at the other end.  Requires: up().
   std::uint64_t process() const { return process_; }
 
@@ -143,6 +145,7 @@ class Mesh::Link {
     if (!up_) return;
     HOLDFAST_CHECK(waiting_.empty() && complained_.empty() && pacer_->is_measuring(), to_.id);
     HOLDFAST_CHECK(pause_ == mesh_.options_.reconnect_min, to_.id, pause_);
+    HOLDFAST_CHECK(!is_copy(process_), to_.id);
     pacer_->check_state();
   }
 
@@ -549,6 +552,11 @@ void Mesh::follow(const std::vector<MemberAddress>& members, std::uint64_t found
     link = std::make_unique<Link>(*this, member);
     link->call();
   }
+  for (const MemberAddress& member : members) {
+    const auto replaced = replaced_.find(member.id);
+    if (is_member && member.id != self && replaced != replaced_.end())
+      HOLDFAST_CHECK(replaced->second == member.address, member.id);
+  }
 }
 
 // Only outgoing connections are closed here.  This function may be running within the delivery of a
@@ -753,11 +761,16 @@ void Mesh::drop(Caller& caller) {
 void Mesh::check_state() const {
   for (const auto& [member, link] : links_)
     link->check_state();
-  std::size_t members = 0;
+  std::set<std::pair<NodeId, std::uint64_t>> processes;
   for (const auto& [number, caller] : callers_) {
     caller->check_state();
-    if (caller->member() != NodeId{}) ++members;
+    const NodeId member = caller->member();
+    if (member == NodeId{}) continue;
+    const bool is_only_one = processes.emplace(member, caller->process()).second;
+    HOLDFAST_CHECK(is_only_one, member, number);
+    HOLDFAST_CHECK(!caller->is_impostor() || links_.at(member)->is_verifying(), member, number);
   }
+  const std::size_t members = processes.size();
   HOLDFAST_CHECK(callers_.size() == members + strangers_.size() + lines_.callers(),
                  callers_.size(),
                  members,

@@ -268,6 +268,7 @@ void Pacer::check_state() const {
   HOLDFAST_CHECK(delivered_ <= asked_ && asked_ <= sent_, delivered_, asked_, sent_);
   HOLDFAST_CHECK(accepted_ == (frames_.empty() ? delivered_ : frames_.back().upto), accepted_);
   HOLDFAST_CHECK(frames_.empty() || frames_.front().upto >= delivered_, delivered_);
+  HOLDFAST_CHECK(frames_.empty() || frames_.front().at <= delivered_at_, delivered_at_);
   HOLDFAST_CHECK(asked_ == (asks_.empty() ? delivered_ : asks_.back().upto), asked_);
   HOLDFAST_CHECK(asked_ == sent_ || receipt_due_.is_set(), asked_, sent_);
   HOLDFAST_CHECK(queue_.empty() || in_flight() >= window_, in_flight(), window_);
