@@ -246,6 +246,7 @@ std::size_t LogScanner::walk(std::string_view block, std::size_t base) {
 }
 
 LogScan LogScanner::result() const {
+  HOLDFAST_CHECK(!scan_.is_blank || (scan_.batches == 0 && !scan_.damage), scan_.batches);
   LogScan scan = scan_;
   if (!scan.damage && unfinished_ && zeros_from_) scan.damage = LogDamage{*unfinished_, kNoEnd};
   return scan;
@@ -319,6 +320,7 @@ void BatchReader::walk(std::string_view part) {
       batch_.reset();
     }
     if (is_intact && begins) batch_.emplace();
+    HOLDFAST_CHECK(is_intact || !batch_, offset_, at);
     if (batch_) batch_->append(part.substr(at + kHeaderBytes, header.length));
     at += kHeaderBytes + header.length;
     if (!batch_ || type == RecordType::kFirst || type == RecordType::kMiddle) continue;

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <memory>
 
+#include "protocol/env/check.h"
+
 namespace holdfast::storage {
 namespace {
 
@@ -35,6 +37,8 @@ class ReadWatchEnv::Reader final : public leveldb::RandomAccessFile {
 
 std::vector<std::string> ReadWatchEnv::recent_tables() const {
   const std::lock_guard lock(mutex_);
+  for (const std::string& table : recent_)
+    HOLDFAST_CHECK(std::ranges::count(recent_, table) == 1, table);
   return recent_;
 }
 

@@ -103,6 +103,7 @@ void TableScan::find_blocks() {
       if (crc.masked() != little_endian(bytes.substr(i, kBlockTrailerBytes - 1))) continue;
       const std::uint64_t size = at + i - 1 - start;
       if (size <= kEmptyBlockBytes) return;
+      HOLDFAST_CHECK(places_.empty() || places_.back().offset < start, start);
       places_.push_back({start, size, keys_.last});
       i += kBlockTrailerBytes - 1;
       start = at + i;
@@ -135,6 +136,7 @@ bool TableScan::open_next_block() {
       return true;
     }
     hide_block();
+    HOLDFAST_CHECK(damage_.blocks.contains(place.offset), place.offset);
   }
   if (!std::exchange(has_ended_, true) && damage_.has_bad_index)
     damage_.hidden.push_back({last_key_ ? key_above(*last_key_) : keys_.first, keys_.last});
