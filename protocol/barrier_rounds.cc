@@ -113,6 +113,7 @@ void BarrierRounds::add_state(StateHash& hash) const {
 
 void BarrierRounds::check_state() const {
   HOLDFAST_CHECK(newest_ == nullptr || newest_->stage == Round::Stage::kRunning);
+  HOLDFAST_CHECK(newest_ == nullptr || newest_->deadlines.empty());
   if (next_ == nullptr) return;
   HOLDFAST_CHECK(next_->stage == Round::Stage::kGathering && !next_->deadlines.empty());
 }

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "protocol/env/check.h"
+
 #include "storage/database.h"
 #include "storage/files/file_checks.h"
 #include "storage/files/table_scan.h"
@@ -185,6 +187,7 @@ StoreResult<std::optional<Replayed>> replay_checkpoint(leveldb::Env& env,
 
 void Checkpoints::before_write() {
   const std::lock_guard lock(mutex_);
+  HOLDFAST_REQUIRE(!is_writing_);
   is_writing_ = true;
 }
 

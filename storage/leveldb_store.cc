@@ -270,6 +270,7 @@ StoreResult<void> LevelDbStore::write(const WriteBatch& batch) {
     status_ = batch.metadata->status;
     status_changed_ = true;
   }
+  HOLDFAST_CHECK(!status_changed_ || batch.metadata.has_value());
   learned_.became_durable();
   known_->after_write(batch, learned_.below());
   for (const RecordRun& run : batch.actions)
@@ -507,6 +508,7 @@ void LevelDbStore::check_state() const {
   if (dead_ || packer_ == nullptr || !known_) return;
   learned_.check_state();
   HOLDFAST_CHECK(!has_wrong_checkpoint_);
+  HOLDFAST_CHECK(file_scrub_ == nullptr || !file_scrub_->is_done());
   const StateTracker& tracker = known_->tracker();
   tracker.check_state();
   HOLDFAST_CHECK(status_ == tracker.status(), status_, tracker.status());

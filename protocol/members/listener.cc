@@ -374,6 +374,9 @@ void Listener::check_state() const {
   HOLDFAST_CHECK(patience_ <= kPatienceMax, patience_);
   HOLDFAST_CHECK(next_ <= round_.size(), next_, round_.size());
   HOLDFAST_CHECK(line_ == ConnectionId{} || next_ > 0);
+  HOLDFAST_CHECK(!is_fed() || of_another_log_.empty(), of_another_log_.size());
+  // In the pause before a search, nobody has been asked yet.
+  HOLDFAST_CHECK(next_ > 0 || round_.empty() || (!is_answered_ && !has_timed_out_));
 }
 
 }  // namespace holdfast

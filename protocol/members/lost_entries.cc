@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "protocol/env/at_scope_end.h"
+#include "protocol/env/check.h"
 
 #include "protocol/fiber/stack_note.h"
 #include "protocol/model/events.h"
@@ -29,7 +30,9 @@ bool LostEntries::has_work() const {
 }
 
 void LostEntries::wake() {
-  if (has_work() && !std::exchange(is_running_, true)) w_.scheduler.spawn([this] { run(); });
+  HOLDFAST_CHECK(!is_running_ || w_.scheduler.fibers_counted_in(&is_running_) == 1);
+  if (has_work() && !std::exchange(is_running_, true))
+    w_.scheduler.spawn_counted(&is_running_, [this] { run(); });
 }
 
 // The catch-up normally has the entries within the first pause.

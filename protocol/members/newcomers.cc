@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "protocol/env/check.h"
+
 #include "protocol/fiber/stack_note.h"
 
 namespace holdfast {
@@ -96,6 +98,7 @@ void Newcomers::ask(const std::string& address, NewcomerState& visit) {
     visit.line = non_voter_channel_.call(address);
     visit.unanswered = 1;
   }
+  HOLDFAST_CHECK(visit.unanswered <= kUnansweredMax, visit.unanswered);
   non_voter_channel_.say(
       visit.line, StandingRequest{visit.id}, NonVoterChannel::Attachment::kMembers);
 }
@@ -103,6 +106,8 @@ void Newcomers::ask(const std::string& address, NewcomerState& visit) {
 MachineStatus Newcomers::status_of_machine(const ListedMember& newcomer,
                                            const NewcomerState& visit,
                                            Position needed) const {
+  // A reply counts only while there is a connection, because the machine may be gone otherwise.
+  HOLDFAST_REQUIRE(!visit.reply || visit.line != ConnectionId{}, newcomer.id);
   MachineStatus standing{.id = newcomer.id, .directory = newcomer.directory};
   if (!visit.reply) {
     standing.silent = true;

@@ -111,6 +111,7 @@ void UpstreamProbe::add_state(StateHash& hash) const {
 void UpstreamProbe::check_state() const {
   HOLDFAST_CHECK(is_running_ == (w_.scheduler.fibers_counted_in(&is_running_) != 0));
   HOLDFAST_CHECK(is_running_ || line_ == ConnectionId{});
+  HOLDFAST_CHECK(!found_ || depths_.empty(), depths_.size());
   HOLDFAST_CHECK(depths_.empty() || depths_.size() == search_.addresses.size(), depths_.size());
 }
 

@@ -76,6 +76,7 @@ ElectResult Coordinator::elect() {
 }
 
 Failure Coordinator::campaign(Ballot ballot, Position& end) {
+  HOLDFAST_REQUIRE(!promised_, ballot);
   Tracer& tracer = w_.ports.tracer;
   // A StackNote hashes local variables for the model checker.  This one need not say which phase of
   // the election is running, because each call below adds its own note.

@@ -4,6 +4,8 @@
 #include <bitset>
 #include <utility>
 
+#include "protocol/env/check.h"
+
 #include "protocol/fiber/stack_note.h"
 #include "protocol/model/events.h"
 #include "protocol/paxos/links.h"
@@ -163,10 +165,13 @@ bool Proposer::call(const Message& message,
                     Instant deadline,
                     Gather<Reply>& gather,
                     Enough enough) {
+  const std::uint64_t version = w_.members.version();
   bool ended = false;
   OpenRequest request(
       w_.requests,
       [&](const ReplySender& from, Message& reply) {
+        // Replies under two member lists are not a quorum of either list.
+        HOLDFAST_CHECK(w_.members.version() == version, version);
         auto* expected = std::get_if<Reply>(&reply);
         if (expected == nullptr) return;
         if (!gather.offer(from.node, std::move(*expected))) {

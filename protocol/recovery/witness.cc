@@ -323,6 +323,7 @@ void Witness::ask_for_more(NodeId witness, Position from) {
 // would lack.  `returned_` has the other members' votes for those proposals.  Each one for a
 // position that is still missing goes to the local acceptor as a write request.
 void Witness::repeat_votes() {
+  HOLDFAST_REQUIRE(awaited_.empty(), awaited_.size());
   for (const auto& [key, value] : std::exchange(returned_, {})) {
     const auto [position, ballot] = key;
     if (!w_.replica.image().missing(position)) continue;

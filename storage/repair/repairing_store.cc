@@ -358,6 +358,7 @@ StoreResult<Scrubbed> RepairingStore::scrub(Position end, std::size_t bytes_max)
 void RepairingStore::check_state() const {
   if (is_open_) store_->check_state();
   HOLDFAST_CHECK(!is_removal_due_ || !is_repairing_);
+  HOLDFAST_CHECK(!is_open_ || !progress());
 }
 
 }  // namespace holdfast::storage
