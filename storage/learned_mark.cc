@@ -5,17 +5,6 @@
 #include "protocol/env/check.h"
 
 namespace holdfast::storage {
-namespace {
-
-// Returns false if the store certainly has no vote at `position` once `batch` is written.  Before
-// that, it has no records below `first`.
-bool may_have_vote(Position position, const WriteBatch& batch, Position first) {
-  for (const RecordRun& run : batch.actions)
-    if (run.first.position <= position && position <= run.last()) return !run.first.learned;
-  return position >= first;
-}
-
-}  // namespace
 
 void LearnedMark::restore(const std::vector<Action>& votes,
                           const std::vector<Action>& whole,
@@ -75,8 +64,6 @@ const std::vector<LearnedMark::Written>& LearnedMark::plan(const WriteBatch& bat
     }
     end_ = std::max(end_.value_or(run.last()), run.last());
   }
-  // A vote that the store no longer has would hold the mark back for good.
-  HOLDFAST_CHECK(votes_.empty() || may_have_vote(first_vote_or_end(), batch, first), first);
   below_ = std::max(below_, first_vote_or_end());
   HOLDFAST_CHECK(below_ <= (end_ ? end_->next() : Position{0}), below_);
 

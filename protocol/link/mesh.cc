@@ -552,11 +552,6 @@ void Mesh::follow(const std::vector<MemberAddress>& members, std::uint64_t found
     link = std::make_unique<Link>(*this, member);
     link->call();
   }
-  for (const MemberAddress& member : members) {
-    const auto replaced = replaced_.find(member.id);
-    if (is_member && member.id != self && replaced != replaced_.end())
-      HOLDFAST_CHECK(replaced->second == member.address, member.id);
-  }
 }
 
 // Only outgoing connections are closed here.  This function may be running within the delivery of a

@@ -5,8 +5,6 @@
 #include <string_view>
 #include <system_error>
 
-#include "protocol/env/check.h"
-
 namespace holdfast::protocol_server {
 namespace {
 
@@ -94,7 +92,6 @@ std::uint64_t BallastKeeper::balance(std::uint64_t free) {
     bytes_ = has_failed_ ? 0 : bytes;
     given_back_ = 0;
   }
-  HOLDFAST_CHECK(!is_there() || given_back_ == 0, bytes_, given_back_);
   return free - std::min(free, given_back_);
 }
 

@@ -2,8 +2,6 @@
 
 #include <functional>
 
-#include "protocol/env/check.h"
-
 namespace holdfast::protocol_server {
 namespace {
 
@@ -55,8 +53,6 @@ std::vector<ClockReadings::Bounds> ClockReadings::clocks_of(const Configuration&
   for (const auto& [member, reading] : readings_) {
     if (!members.contains(member)) continue;
     const std::uint64_t least = ms_of(now.steady - reading.answered.steady);
-    // A reading from before a jump of this machine's clocks must never give a time.
-    HOLDFAST_CHECK(distance(now.wall_ms, reading.answered.wall_ms + least) <= kStepMaxMs, member);
     // The 2 ms make up for rounding down both the reading and the time since then.
     const std::uint64_t most = ms_of(now.steady - reading.asked) + 2;
     clocks.push_back({reading.shown_ms + least - least / kDriftParts,

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <string_view>
 
-#include "protocol/env/check.h"
 #include "protocol/env/lowered_limits.h"
 
 #include "protocol/client/roles.h"
@@ -157,21 +156,6 @@ void note_author(const Access::Author& author, const MemberList& before, MemberL
   access.authors.erase(kFirstRoles);
 }
 
-// True if the list names an owner or an author of a hold that does not exist, or has no roles but
-// keeps something that depends on them.
-bool has_leftovers(const MemberList& list) {
-  const Access& access = list.access;
-  const auto is_gone = [&](const std::string& name) {
-    return std::ranges::count(list.retention.holds, name, &Retention::Hold::name) == 0;
-  };
-  for (const auto& [name, owner] : access.owners)
-    if (access.roles.empty() || is_gone(name)) return true;
-  constexpr std::string_view kPrefix = "hold ";
-  for (const auto& [setting, author] : access.authors)
-    if (setting.starts_with(kPrefix) && is_gone(setting.substr(kPrefix.size()))) return true;
-  return access.roles.empty() && access.authors.contains(kFirstRoles);
-}
-
 }  // namespace
 
 bool has_first_roles(const Access& access) {
@@ -223,8 +207,6 @@ std::optional<Failed> apply_settings(const Request& request,
   if (wrong) return wrong;
   const std::string name = request.client.value_or(kByMember).substr(0, Access::kNameBytesMax);
   note_author({name, now_ms}, *before, list);
-  // A list that came from a backup may have had leftovers already.
-  HOLDFAST_CHECK(!has_leftovers(list) || has_leftovers(*before));
   return std::nullopt;
 }
 

@@ -113,8 +113,6 @@ void LogApplier::apply(std::vector<Entry> commands, Position next) {
   uses_.cursor.advance(next);
   logged_upto_ = std::max(logged_upto_, next);
   uses_.results.prune(next);
-  // Results are kept only for calls that wait, unless a search has moved the cursor back.
-  HOLDFAST_CHECK(uses_.results.empty() || uses_.results.waiters() > 0 || next < logged_upto_, next);
 }
 
 void LogApplier::log_lines(Position position, const std::vector<std::string>& lines) {

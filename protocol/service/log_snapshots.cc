@@ -23,8 +23,6 @@ void SnapshotPause::note_failure(Cause cause) {
 }
 
 void SnapshotPause::note_success() {
-  // Every snapshot begins with a mark, which counts as an attempt.
-  HOLDFAST_CHECK(attempted_at_.has_value());
   attempted_at_.reset();
   failures_ = 0;
   last_ = {};

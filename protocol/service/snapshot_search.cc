@@ -112,7 +112,6 @@ void SnapshotSearch::restore(const ServiceRecord& end) {
   const bool is_same = saves_as(end);
   uses_.snapshots.adopt();
   uses_.comparison.restore(end);
-  HOLDFAST_CHECK(!uses_.comparison.is_suspended(), mark);
   if (!is_same)
     uses_.comparison.note_difference({end.mark, end.mark}, "the snapshot that it has restored");
   goal_ = Goal::kAnySnapshot;

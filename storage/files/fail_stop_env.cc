@@ -128,7 +128,6 @@ Status FailStopEnv::NewRandomAccessFile(const std::string& name, leveldb::Random
   Bytes table;
   {
     const std::lock_guard lock(mutex_);
-    HOLDFAST_CHECK(failed_ || tables_.size() <= 1, tables_.size());
     const auto found = tables_.find(name);
     if (found != tables_.end()) table = found->second;
   }

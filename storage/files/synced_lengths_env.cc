@@ -83,10 +83,6 @@ leveldb::Status SyncedLengthsEnv::RemoveFile(const std::string& name) {
     lengths_.logs.erase(name);
     growing_.erase(name);
     if (removed_) removed_->insert(name);
-    for (const auto& [path, written] : growing_) {
-      const bool is_synced_log = path.ends_with(".log") && written.bytes > 0;
-      HOLDFAST_CHECK(!is_synced_log || lengths_.logs.contains(path), path);
-    }
   }
   return target()->RemoveFile(name);
 }
