@@ -37,6 +37,22 @@ leveldb::Status find_newest_log(leveldb::Env& env,
   return listed;
 }
 
+// Returns false if an opening has failed before CURRENT named its new MANIFEST.  The next opening
+// then goes on from the old one, and overwrites the tables that only the new one lists.  CURRENT
+// alone cannot tell, because it may be damaged, but an opening that succeeds removes the old file.
+bool is_in_effect(leveldb::Env& env, const std::string& directory, const std::string& manifest) {
+  const std::string own = manifest.substr(manifest.rfind('/') + 1);
+  std::string current;
+  if (twice([&] { return read_current(env, directory, current); }).ok() && current == own + "\n")
+    return true;
+  std::vector<std::string> names;
+  const auto is_other = [&](const std::string& name) {
+    return name.starts_with("MANIFEST-") && name != own;
+  };
+  return twice([&] { return env.GetChildren(directory, &names); }).ok() &&
+         std::ranges::none_of(names, is_other);
+}
+
 std::string encode_file(const StateFile& file, std::uint64_t newest_log) {
   std::string out;
   put_varint(newest_log, out);
@@ -209,7 +225,8 @@ leveldb::Status write_state(leveldb::Env& env,
 leveldb::Status save_state(SyncedLengthsEnv& device,
                            const std::string& directory,
                            KnownState state) {
-  if (device.files().oldest_log == 0) return {};
+  if (device.files().oldest_log == 0 || !is_in_effect(device, directory, device.manifest()))
+    return {};
   StateFile file{std::move(state), device.files(), {}};
   for (const auto& [name, bytes] : device.lengths().logs) {
     const std::uint64_t number = parse_file_name(name.substr(name.rfind('/') + 1))->number;

@@ -230,6 +230,27 @@ TEST_F(Repair, NoErrorOfTheDevicePassesForDamage) {
   }
 }
 
+TEST_F(Repair, FailedWritesOfTwoStartsCostNoEntry) {
+  fill();
+  vote_up_to(9);
+  stop();
+  const sim::FileSystemImage sound = files_.snapshot();
+  for (std::uint64_t first = 1; first <= 8; ++first) {
+    for (std::uint64_t second = 1; second <= 4; ++second) {
+      files_.restore(sound);
+      for (const auto& [nth, rebuilds] : {std::pair(first, false), std::pair(second, true)}) {
+        port_.fail_nth(sim::DiskOperation::kAppend, nth);
+        maybe(start({.rebuilds = rebuilds}).empty());
+        port_.clear_errors();
+        stop();
+      }
+      ASSERT_EQ(start(), "") << first << ", " << second;
+      EXPECT_EQ(found_.learned.positions(), 9u) << first << ", " << second;
+      stop();
+    }
+  }
+}
+
 TEST_F(Repair, TheSettingStopLeavesTheFilesAlone) {
   fill();
   stop();
