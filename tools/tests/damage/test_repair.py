@@ -223,9 +223,13 @@ def test_a_repair_in_place_fails_no_append_while_another_member_is_down(members,
 
 def test_a_command_that_locks_the_directory_between_two_boots_does_not_end_the_member(members):
     members.found().fill(1000)
-    with (members.data(2) / "lock").open() as lock:
-        members.flip(2, 500)
+    # Waiting for the real lock is a race, which the next boot may win.  That boot opens the file
+    # by its name, so a locked file in its place has the same effect.
+    taken = members.data(2).parent / "taken-lock"
+    with taken.open("w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
+        taken.replace(members.data(2) / "lock")
+        members.flip(2, 500)
         members.event(2, "cannot_use_directory")
     members.event(2, "repaired")
     assert members.read(2)[0] == digest_of(1000)
