@@ -167,7 +167,8 @@ void Cluster::start_clients() {
                            .coordinators = [this] { return with_role(sim::Role::kCoordinator); },
                            .has_service = state_machines_ != nullptr});
   setup_.follow(*clients_);
-  if (state_machines_ == nullptr) recovery_->expect_appends();
+  if (state_machines_ == nullptr)
+    recovery_->expect_appends([this] { return clients_->all_have_roles(); });
 }
 
 // --- The implementation of sim::NodeFactory.

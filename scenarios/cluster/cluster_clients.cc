@@ -625,8 +625,10 @@ void ClusterClients::check_freshness(const Node& node, const protocol_client::Re
   const auto* const failed = std::get_if<protocol_client::Failed>(&response.body);
   const bool has_waited =
       failed != nullptr && failed->kind == protocol_client::ErrorKind::kNotCaughtUp;
-  if ((has_waited || (status != nullptr && !status->out_of_touch)) &&
-      node.image().missing(*overdue)) {
+  // A read of a position that the member has passed over fails at once, so nobody waits there.
+  const bool is_in_touch =
+      status != nullptr && !status->out_of_touch && !node.image().is_passed(*overdue);
+  if ((has_waited || is_in_touch) && node.image().missing(*overdue)) {
     judge_set_.object(
         properties::kFresh,
         id,

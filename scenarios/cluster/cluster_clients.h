@@ -101,6 +101,9 @@ class ClusterClients {
   // True if the machine's latest process was started in that way.
   bool lacks_service(NodeId id) const { return lacks_service_.contains(id); }
 
+  // Returns false while a member has booted with a file without roles, and may refuse all clients.
+  bool all_have_roles() const { return lacks_roles_.empty(); }
+
   // Performs an operation on the clients, or on a member's server.  Does nothing if the machine in
   // question is down or paused.
   void perform(const Operation& operation);

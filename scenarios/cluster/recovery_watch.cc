@@ -223,6 +223,13 @@ bool RecoveryWatch::has_noise() const {
   return !(running_ - context_.faults.healed()).empty();
 }
 
+// Returns true if the writes in flight do not fit into a link's send queue, which then drops some.
+// Only seeds have such short queues: a real one holds twice the largest window.
+bool RecoveryWatch::overflows_queue(NodeId leader) const {
+  const ClientSettings& clients = context_.options.clients;
+  return clients.on != 0 && std::cmp_greater(node(leader).window_bytes(), clients.queue_bytes_max);
+}
+
 // --- The ailments.
 
 void RecoveryWatch::look() {
@@ -251,7 +258,7 @@ void RecoveryWatch::look() {
       has_noise() && (network.loss_ppm + network.corrupt_ppm > 0 || longest_delay() > Duration());
   // A time without a coordinator is no reason for a further election, unless the world has changed.
   const bool is_calm = leader_ ? is_led : !is_hindered && marked_at_ != now && has_quorum(voters_);
-  if (!is_calm || !elects || is_noisy) unsteady_at_ = now;
+  if (!is_calm || !elects || is_noisy || (leader_ && overflows_queue(*leader_))) unsteady_at_ = now;
   if (is_hindered) {
     unreachable_at_ = now;
     return episodes_.clear();
@@ -280,7 +287,7 @@ void RecoveryWatch::look_at_clients() {
     if (node(id).coordinating() && !world.linked(id, clients)) is_reached = false;
   });
   if (!is_reached) unreachable_at_ = world.now();
-  if (is_reached && has_probe_ && world.now() < Instant() + world.options().length)
+  if (is_reached && may_append_() && world.now() < Instant() + world.options().length)
     suffer(Ailment::kNoAppend, NodeId{});
 }
 

@@ -10,6 +10,7 @@
 
 #include <array>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -29,8 +30,9 @@ class RecoveryWatch {
       : context_(context),
         damage_(damage) {}
 
-  // Says that a client appends in a loop until the faults end.
-  void expect_appends() { has_probe_ = true; }
+  // Says that a client appends in a loop until the faults end.  `may_append` tells whether the
+  // members' files allow that.
+  void expect_appends(std::function<bool()> may_append) { may_append_ = std::move(may_append); }
 
   // Reports a change of the world, such as a boot, or the start or end of a fault.
   void disturb();
@@ -102,6 +104,7 @@ class RecoveryWatch {
   Duration turn() const;
   Duration time_for_bytes_left() const;
   bool has_noise() const;
+  bool overflows_queue(NodeId leader) const;
 
   const ClusterContext context_;
   const DiskDamage& damage_;
@@ -109,7 +112,7 @@ class RecoveryWatch {
   Instant marked_at_;
   std::map<std::pair<Ailment, NodeId>, Episode> episodes_;
   std::array<std::optional<std::int64_t>, kAilments> worst_percent_;
-  bool has_probe_ = false;
+  std::function<bool()> may_append_ = [] { return false; };
   bool has_objected_ = false;
 
   // What survey() has found.  `voters_` are sound, and `leader_` coordinates and reaches a quorum.
