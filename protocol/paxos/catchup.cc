@@ -25,6 +25,10 @@ std::size_t size_of(const FetchReply& reply) {
   return bytes;
 }
 
+bool has_learned(const LogImage& image, Interval range) {
+  return image.missing(range.first, range.last, 1).empty();
+}
+
 // Decides how long a long catch-up pauses between two rounds.  The pauses leave time for appends,
 // so there are none while nothing is appended.
 class Pace {
@@ -295,7 +299,6 @@ CatchUp::Fetched CatchUp::fetch_round(const std::vector<Interval>& gaps,
 CatchUp::Fetched CatchUp::fetch_range(const FetchRequest& request, Means means, Instant deadline) {
   const Interval range{request.from, request.to};
   HOLDFAST_REQUIRE(range.first <= range.last, range.first, range.last);
-  const Configuration& configuration = w_.members.now();
   const std::size_t others = w_.members.others(w_.options.self);
   if (others == 0) return Fetched::kNothing;
   FetchProgress got{.asked = w_.scheduler.now(), .answered = w_.scheduler.now()};
@@ -305,9 +308,7 @@ CatchUp::Fetched CatchUp::fetch_range(const FetchRequest& request, Means means, 
     hash.add(means);
     got.add_state(hash);
   };
-  const auto has_all = [&] {
-    return w_.replica.image().missing(range.first, range.last, 1).empty();
-  };
+  const auto has_all = [&] { return has_learned(w_.replica.image(), range); };
   const auto sink = [&](FetchReply& reply) {
     ++got.answers;
     got.answered = w_.scheduler.now();
@@ -352,7 +353,7 @@ CatchUp::Fetched CatchUp::fetch_range(const FetchRequest& request, Means means, 
       [](NodeId) { return true; },
       [&](FetchReply& reply) {
         got.enough = sink(reply) || got.progressed ||
-                     (decide && configuration.quorum().reached(got.answers + 1));
+                     (decide && w_.members.now().quorum().reached(got.answers + 1));
         return got.enough;
       },
       true);
