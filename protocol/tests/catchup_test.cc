@@ -488,6 +488,21 @@ TEST_F(CatchUpTest, AFetchThatHasTimedOutIsRepeatedWithoutABackoff) {
   EXPECT_EQ(cluster.image(3).first_missing({}), Position{2});
 }
 
+TEST_F(CatchUpTest, ASecondFiberWaitsForTheFetchThatIsUnderWay) {
+  const auto slowly = [](NodeOptions& options) {
+    options.resend_min = options.resend_max = Duration::milliseconds(300);
+  };
+  Cluster cluster({.change = slowly, .links = {.is_paced = true}});
+  write_without_three(cluster, 1);
+  cluster.rule = test::hold([](const SentMessage& m) { return m.as<FetchRequest>() != nullptr; });
+  cluster.boot(3);
+  ASSERT_TRUE(cluster.run_until([&] { return !cluster.held.empty(); }));
+  const std::size_t asked = cluster.held.size();
+  cluster.spawn(3, [](Node& n) { return n.log().reader().catchup(Duration::seconds(10)); });
+  cluster.run_for(Duration::milliseconds(100));
+  EXPECT_THAT(cluster.held, SizeIs(asked));
+}
+
 TEST_F(CatchUpTest, AFillIsToldTruncated) {
   Cluster cluster;
   write_without_three(cluster, 20);
