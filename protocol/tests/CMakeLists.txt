@@ -10,7 +10,8 @@ holdfast_test(comparison_test PROGRAM core_tests UNIT coordinator
   SOURCES comparison_test.cc witness_test.cc test_cluster.h DEPS protocol)
 holdfast_test(poor_disk_test PROGRAM core_tests UNIT coordinator SOURCES poor_disk_test.cc test_cluster.h DEPS protocol)
 holdfast_test(catchup_test PROGRAM core_tests UNIT recovery
-  SOURCES catchup_test.cc copy_window_test.cc record_eraser_test.cc test_cluster.h DEPS protocol)
+  SOURCES catchup_test.cc copy_window_test.cc reads_test.cc record_eraser_test.cc test_cluster.h
+  DEPS protocol)
 holdfast_test(members_test PROGRAM core_tests UNIT recovery SOURCES members_test.cc test_cluster.h DEPS protocol)
 holdfast_test(migration_test PROGRAM core_tests UNIT recovery
   SOURCES migration_test.cc test_cluster.h DEPS protocol)
