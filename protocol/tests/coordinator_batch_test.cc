@@ -136,16 +136,21 @@ TEST(Together, OnlyTheChosenPartOfARunIsLearned) {
   EXPECT_TRUE(cluster.node(2).image().missing(Position{2}));
 }
 
+// Drops the first `frames` frames of writes.  `writes` gets the number of writes in every frame.
+void drop_first_writes(Cluster& cluster, std::size_t frames, std::vector<std::size_t>& writes) {
+  cluster.rule = drop([frames, &writes](const SentMessage& m) {
+    const auto* request = m.as<WriteRequest>();
+    if (request) writes.push_back(request->count());
+    return request && writes.size() <= frames;
+  });
+}
+
 // The writes of a lost frame are repeated as one run.
 TEST(Together, AFrameOfSeveralThatIsLostIsMadeUpFor) {
   Cluster cluster;
   ASSERT_TRUE(cluster.elect(1).ok());
   std::vector<std::size_t> writes;
-  cluster.rule = drop([&](const SentMessage& m) {
-    const auto* request = m.as<WriteRequest>();
-    if (request) writes.push_back(request->count());
-    return request && writes.size() <= 2;
-  });
+  drop_first_writes(cluster, 2, writes);
   const auto all = append_together(cluster, {"a", "b"});
   for (std::uint64_t i = 0; i < 2; ++i)
     EXPECT_EQ(cluster.wait(all[i]).position, Position{i + 1});
@@ -158,11 +163,7 @@ TEST(Together, SingleWritesThatAreDueTogetherAreRepeatedInOneFrame) {
   Cluster cluster;
   ASSERT_TRUE(cluster.elect(1).ok());
   std::vector<std::size_t> writes;
-  cluster.rule = drop([&](const SentMessage& m) {
-    const auto* request = m.as<WriteRequest>();
-    if (request) writes.push_back(request->count());
-    return request && writes.size() <= 4;
-  });
+  drop_first_writes(cluster, 4, writes);
   const auto first = cluster.start_append(1, "a");
   const auto second = cluster.start_append(1, "b");
   EXPECT_TRUE(cluster.wait(first).ok() && cluster.wait(second).ok());
