@@ -151,6 +151,7 @@ void Cluster::initialise(NodeId id) {
 }
 
 void Cluster::start_clients() {
+  const DiskDamage& damage = disks_.damage();
   clients_.emplace(
       ClusterClients::Host{.world = world_,
                            .options = options_,
@@ -165,6 +166,7 @@ void Cluster::start_clients() {
                            .server = [this](NodeId id) { return machines_.running(id).server; },
                            .reachable_for = [this] { return recovery_->reachable_for(); },
                            .coordinators = [this] { return with_role(sim::Role::kCoordinator); },
+                           .was_damaged = std::bind_front(&DiskDamage::was_damaged, &damage),
                            .has_service = state_machines_ != nullptr});
   setup_.follow(*clients_);
   if (state_machines_ == nullptr)

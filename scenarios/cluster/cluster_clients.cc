@@ -626,8 +626,8 @@ void ClusterClients::check_freshness(const Node& node, const protocol_client::Re
   const bool has_waited =
       failed != nullptr && failed->kind == protocol_client::ErrorKind::kNotCaughtUp;
   // A read of a position that the member has passed over fails at once, so nobody waits there.
-  const bool is_in_touch =
-      status != nullptr && !status->out_of_touch && !node.image().is_passed(*overdue);
+  const bool is_passed = host_.was_damaged(id) && node.image().is_passed(*overdue);
+  const bool is_in_touch = status != nullptr && !status->out_of_touch && !is_passed;
   if ((has_waited || is_in_touch) && node.image().missing(*overdue)) {
     judge_set_.object(
         properties::kFresh,

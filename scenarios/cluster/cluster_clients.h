@@ -68,6 +68,8 @@ class ClusterClients {
     std::function<Duration()> reachable_for;
     // Returns the members that currently act as coordinators (leaders).
     std::function<std::vector<NodeId>()> coordinators;
+    // Returns true if a fault has ever damaged the member's disk.
+    std::function<bool(NodeId)> was_damaged;
     // True if the members run a user's service, and so take no appends.
     bool has_service = false;
   };
