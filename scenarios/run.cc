@@ -95,7 +95,9 @@ class Run {
     }
     if (!state_machines_ && !has_chosen()) undecided("no entry was chosen");
     if (hooks_.at_end) hooks_.at_end(cluster_);
-    return conclude();
+    RunResult result = conclude();
+    if (hooks_.after_result) hooks_.after_result(world_);
+    return result;
   }
 
  private:

@@ -31,6 +31,10 @@
 #include "scenarios/plan/run_plan.h"
 #include "scenarios/plan/timeline.h"
 
+namespace holdfast::sim {
+class World;
+}
+
 namespace holdfast::scenarios {
 
 // Only declared: its header includes the whole core, which most users of this file do not need.
@@ -102,6 +106,8 @@ struct RunHooks {
   std::function<void(const std::vector<properties::Violation>&)> at_violation;
   // Called once, after the run has ended and before the cluster is destroyed.
   std::function<void(Cluster&)> at_end;
+  // Called once, when the result is settled.  Unlike `at_end`, it is called for every subject.
+  std::function<void(sim::World&)> after_result;
 };
 
 // Executes `plan` and returns the result.  Requires: validate(plan), in scenarios/plan/run_plan.h,

@@ -62,6 +62,13 @@ struct EventText {
   std::uint64_t call = 0;
 };
 
+// What a real copy of a simulated file or directory needs besides its contents.
+struct FileKind {
+  std::optional<std::uint32_t> permissions{};
+  // Set if the file is a symbolic link.
+  std::optional<std::string> link_target{};
+};
+
 class Subject {
  public:
   enum class Kind : std::uint8_t { kLog, kEarlierRelease, kStateMachine, kProtocol, kProgram };
@@ -127,6 +134,9 @@ class Subject {
   virtual std::optional<EventText> event_text(const sim::TraceEvent&) const { return std::nullopt; }
 
   virtual std::optional<std::string> frame_text(std::string_view) const { return std::nullopt; }
+
+  // Decodes what the subject has stored in sim::File::attributes, which may be empty.
+  virtual FileKind kind_of_file(std::string_view) const { return {}; }
 };
 
 // The subjects of one program.  The first one has the program's default scenario.

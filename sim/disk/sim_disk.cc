@@ -157,8 +157,12 @@ void SimDisk::run_at_crash(Lane lane, const JobFate& fate) {
 }
 
 void SimDisk::boot() {
-  if (port_.dead() && power_loss_) lose_power(*power_loss_);
+  show_power_loss();
   begin_life();
+}
+
+void SimDisk::show_power_loss() {
+  if (port_.dead() && power_loss_) lose_power(*std::exchange(power_loss_, std::nullopt));
 }
 
 void SimDisk::lose_power(const PowerLoss& loss) {

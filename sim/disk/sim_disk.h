@@ -82,6 +82,9 @@ class SimDisk final : public Disk {
   // because of crash() or because all jobs have completed.
   void boot();
 
+  // After crash(), discards at once what boot() would discard, so that the files can be examined.
+  void show_power_loss();
+
   // Like boot(), with the same requirement, but also removes all files.
   void wipe();
 

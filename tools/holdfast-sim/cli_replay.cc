@@ -149,6 +149,13 @@ void add_replay(CommandLine& line, ReplayCommand& command) {
       ->type_name("FILE")
       ->excludes(save);
   replay
+      .add_option("--save-files",
+                  command.save_files,
+                  "copy the files of each machine into this new folder, at the end of the run or "
+                  "at --until")
+      ->type_name("DIR")
+      ->excludes(stop);
+  replay
       .add_flag("--twice",
                 command.twice,
                 "repeat the run, also in a new process; exit 13 if the runs differ")

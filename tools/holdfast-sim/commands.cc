@@ -142,7 +142,7 @@ int replay_explored(const Explorables& explorables,
                     const std::string& program) {
   if (command.until || command.break_at || !command.perfetto.empty() ||
       !command.save_events.empty() || !command.compare_events.empty() ||
-      command.verbosity == Verbosity::kQuiet) {
+      !command.save_files.empty() || command.verbosity == Verbosity::kQuiet) {
     return complain("replay",
                     command.what +
                         " is a schedule of the model checker, which is shown whole; the only flags "

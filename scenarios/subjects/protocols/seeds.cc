@@ -290,6 +290,7 @@ class Run final : private sim::NodeFactory {
     if (summary.violation) summary.note = summary.violation->at_end ? progress_notes() : "";
     if (hooks_.until_event != 0 && world_.events() >= hooks_.until_event)
       summary.note += "stopped at the event asked for" + machine_notes();
+    if (hooks_.after_result) hooks_.after_result(world_);
     return summary;
   }
 
@@ -300,8 +301,7 @@ class Run final : private sim::NodeFactory {
     for (NodeId id{1}; id.value <= protocol_.nodes; ++id.value) {
       const char* const state = !world_.up(id) ? "down" : world_.paused(id) ? "paused" : "up";
       text += fmt::format("\n  node {}: {}", id.value, state);
-      if (files_at_crash_.contains(id))
-        text += "; its files show the loss of power only after its next start";
+      world_.disk(id).show_power_loss();
       const sim::FileSystem& disk = world_.disk(id).file_system();
       for (const auto& [path, bytes] : disk.snapshot().files) {
         const std::shared_ptr<sim::File> file = disk.find(path);

@@ -13,11 +13,12 @@ add_custom_command(
 
 # What a failure is made of: runs played again, made smaller, told apart.
 holdfast_layer(sim_explain PARSED tool
-  HEADERS break.h diff.h explain.h export.h plan_runner.h replay.h request_lines.h short_report.h shrink.h story.h
+  HEADERS break.h diff.h explain.h export.h plan_runner.h replay.h request_lines.h saved_files.h
+    short_report.h shrink.h story.h
   SOURCES
     diff.cc explain.cc export.cc plan_runner.cc replay.cc request_lines.cc short_report.cc shrink.cc
     # Include the headers of the core.
-    NEXT_UNIT break.cc story.cc ${generated}/gdb_script.h
+    NEXT_UNIT break.cc saved_files.cc story.cc ${generated}/gdb_script.h
   DEPS sim_picture
   LIBS fmt::fmt nlohmann_json::nlohmann_json)
 target_include_directories(holdfast_sim_explain PRIVATE ${generated})

@@ -31,6 +31,7 @@
 #include "tools/holdfast-sim/base/trace.h"
 #include "tools/holdfast-sim/base/trail.h"
 #include "tools/holdfast-sim/explain/break.h"
+#include "tools/holdfast-sim/explain/saved_files.h"
 #include "tools/holdfast-sim/explain/shrink.h"
 #include "tools/holdfast-sim/explain/story.h"
 #include "tools/holdfast-sim/picture/recorder.h"
@@ -41,8 +42,8 @@ namespace {
 using scenarios::RunHooks;
 using scenarios::RunPlan;
 
-constexpr const char* kNoPicture =
-    "no picture: the process that played the run died; `replay --until EVENT` stops before that";
+constexpr const char* kProcessDied =
+    "the process that played the run died; `replay --until EVENT` stops before that";
 
 // Nodes record numbered trace events while the simulator executes its steps.  This class finds the
 // step during which the trace event with the number `wanted` is recorded.
@@ -124,6 +125,12 @@ class Replayer {
     if (command_.until) {
       hooks.at_end = [](scenarios::Cluster& cluster) { print_text("{}", state_text(cluster)); };
     }
+    std::string unsaved;
+    if (!command_.save_files.empty()) {
+      hooks.after_result = [&](sim::World& world) {
+        if (!interrupted()) unsaved = save_files(world, plan_, command_.save_files);
+      };
+    }
     if (!attach_events(hooks)) return invalid();
     if (command_.draws()) attach_recorder(hooks);
     SeedRecord record = record_of(0, plan_.world.seed, run(plan_, stacks_, hooks));
@@ -134,6 +141,7 @@ class Replayer {
     if (!record.interrupted && recorder_) draw(record);
     if (stop && !record.interrupted) problem_ = stop->problem();
     if (trail) record.telling = trail->difference();
+    if (problem_.empty()) problem_ = unsaved;
     if (!problem_.empty()) return invalid();
     return record;
   }
@@ -300,6 +308,8 @@ void print_result(const SeedRecord& record, const scenarios::Subject& subject) {
 int replay_command(const ReplayCommand& command) {
   const auto file = load_run(command.what, command.choice);
   if (!file) return complain("replay", file.error());
+  if (const std::string problem = problem_with_folder(command.save_files); !problem.empty())
+    return complain("replay", problem);
   if (command.break_at && !is_debugged()) {
     return complain("replay", "--break-at: " + become_debugger());
   }
@@ -313,8 +323,9 @@ int replay_command(const ReplayCommand& command) {
   if (!record->invalid.empty()) return complain("replay", record->invalid);
   record->members = member_count(file->plan);
   print_error("{}", record->output);
-  if (command.draws() && !record->crash.empty()) {
-    print_error("{} replay: {}\n", simulator_name(), kNoPicture);
+  if (!record->crash.empty()) {
+    if (command.draws()) complain("replay", fmt::format("no picture: {}", kProcessDied));
+    if (!command.save_files.empty()) complain("replay", fmt::format("no files: {}", kProcessDied));
   }
   const std::uint64_t fingerprint = record->figures.fingerprint;
   const bool whole = record->crash.empty() && !command.until;
@@ -346,7 +357,7 @@ std::string draw_run(const ReplayCommand& command) {
   if (!file) return file.error();
   const std::optional<SeedRecord> record = play_in_worker(command, *file);
   if (!record || record->interrupted) return "no picture: interrupted";
-  if (!record->crash.empty()) return kNoPicture;
+  if (!record->crash.empty()) return fmt::format("no picture: {}", kProcessDied);
   return record->invalid;
 }
 

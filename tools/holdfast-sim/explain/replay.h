@@ -38,6 +38,8 @@ struct ReplayCommand {
   // written to the file `save_events`, and are compared with those in the file `compare_events`.
   std::string save_events;
   std::string compare_events;
+  // An optional folder, which gets the files of all machines when the run ends.
+  std::string save_files;
   // If true, the run is repeated in this process and in a new one, and must be the same each time.
   bool twice = false;
   // Optional paths for visualisations of the run (tools/holdfast-sim/picture/picture.h), and the

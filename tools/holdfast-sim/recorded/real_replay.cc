@@ -29,6 +29,7 @@ const char* unsupported_flags(const ReplayCommand& command) {
   if (!command.save_events.empty() || !command.compare_events.empty()) {
     return "--save-events and --compare-events";
   }
+  if (!command.save_files.empty()) return "--save-files";
   if (command.twice) return "--twice";
   const TraceFilter& filter = command.filter;
   if (filter.node || filter.position || filter.ballot || !filter.frames) {

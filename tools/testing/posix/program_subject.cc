@@ -11,6 +11,7 @@
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <sys/stat.h>
 
 #include "real/program/build.h"
 #include "sim/explore/node_factory.h"
@@ -23,6 +24,7 @@
 #include "tools/holdfast-sim/base/record.h"
 #include "tools/holdfast-sim/commands.h"
 #include "tools/testing/posix/kernel/elf_file.h"
+#include "tools/testing/posix/kernel/files/attributes.h"
 #include "tools/testing/posix/kernel/files/real_files.h"
 #include "tools/testing/posix/kernel/tcp.h"
 #include "tools/testing/posix/kernel/traps.h"
@@ -257,6 +259,13 @@ class ProgramSubject final : public tools::ProtocolSubject {
   Kind kind() const override { return Kind::kProgram; }
 
   int client_machines() const override { return parts_.program.clients; }
+
+  scenarios::FileKind kind_of_file(std::string_view attributes) const override {
+    if (attributes.empty()) return {};
+    const auto mode = static_cast<std::uint32_t>(from_bytes<Attributes>(attributes).mode);
+    if (!S_ISLNK(mode)) return {.permissions = mode};
+    return {.link_target = std::string(attributes.substr(sizeof(Attributes)))};
+  }
 
   std::uint64_t code_digest() const override {
     return (ProtocolSubject::code_digest() + digest_of_files_) | 1;

@@ -74,10 +74,31 @@ def test_a_loss_gives_the_size_and_until_lists_the_files(simulator):
     assert "#failed-syncs" not in told
     crash, end = (re.search(rf"{name} +#(\d+)", told)[1] for name in ("crashed", "wrong_exit"))
     told = play(simulator, text, "replay", "p.plan", "--until", crash)
-    assert re.search(r"node 1: down; .* after its next start", told)
-    assert "/log: 10 bytes, with unsynced changes\n" in told and "node 2: up" in told
+    assert "node 1: down\n" in told and "/log: 5 bytes\n" in told and "node 2: up" in told
     assert "/log: 5 bytes\n" in play(simulator, text, "replay", "p.plan", "--until", end,
                                      exit_code=12)
+
+
+def test_saved_files_are_what_the_next_start_finds(simulator):
+    script(simulator, "test -e log && exit 9; mkdir -m 700 data; truncate -s 3M data/sparse; "
+           "ln -s /etc/hosts data/absolute; ln -s ../../../log data/outside; "
+           "echo kept > log; sync; echo lost >> log; sleep 1d")
+    text = '[nodes]\nrun = ["./client"]\nwrong = [9]\n[calls.act]\nrun = ["true"]'
+    write_plan(simulator, POWER_LOSS)
+    told = play(simulator, text, "replay", "p.plan", "--save-files", "end", exit_code=12)
+    crash = re.search(r"crashed +#(\d+)", told)[1]
+    play(simulator, text, "replay", "p.plan", "--until", crash, "--save-files", "crash")
+    for disk in (simulator.folder / name / "node1" for name in ("end", "crash")):
+        assert (disk / "log").read_text() == "kept\n"
+        assert (disk / "data").stat().st_mode & 0o777 == 0o700
+        assert (disk / "data/sparse").read_bytes() == bytes(3 << 20)
+        assert (disk / "data/absolute").resolve() == disk.resolve() / "etc/hosts"
+        assert (disk / "data/outside").resolve() == disk.resolve() / "log"
+    for folder, cause in (("end", "no empty folder"), ("p.plan", "no empty folder"),
+                          ("p.plan/below", "cannot write")):
+        assert cause in play(simulator, text, "replay", "p.plan", "--save-files", folder,
+                             exit_code=2)
+    assert (simulator.folder / "end/node1/log").read_text() == "kept\n"
 
 
 @pytest.mark.parametrize("ready, evidence", [('"serving"', "not printed the text of `ready`"),
