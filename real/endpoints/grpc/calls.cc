@@ -40,13 +40,9 @@ bool Calls::add(const std::shared_ptr<RpcCall>& call) {
   return !stopped_;
 }
 
-void Calls::remove(std::shared_ptr<RpcCall> call) {
-  Loop& own_loop = loop();
-  {
-    const std::lock_guard lock(mutex_);
-    calls_.erase(call);
-  }
-  own_loop.post([call = std::move(call)] {});
+void Calls::remove(const std::shared_ptr<RpcCall>& call) {
+  const std::lock_guard lock(mutex_);
+  calls_.erase(call);
 }
 
 Heritage Calls::heritage() {

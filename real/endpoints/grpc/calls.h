@@ -43,8 +43,8 @@ class Calls : public RpcEndpoint {
   // Registers `call` and keeps it alive until remove().  Returns false after stop(), in which case
   // the call must not begin.  May be called from any thread.
   bool add(const std::shared_ptr<RpcCall>& call);
-  // Leaves the destruction of the call to the loop's thread.  May be called from any thread.
-  void remove(std::shared_ptr<RpcCall> call);
+  // May be called from any thread.
+  void remove(const std::shared_ptr<RpcCall>& call);
 
   // Ends all calls in progress with RpcCall::stop(), and lets no new call begin.  Call it on the
   // loop's thread.
@@ -103,7 +103,17 @@ class ReactorCall : public Reactor, public Decisions {
     this->post([this] { this->cancel(); });
   }
 
-  void OnDone() override { calls_.remove(this->shared_from_this()); }
+  void OnDone() override {
+    Loop& loop = calls_.loop();
+    std::shared_ptr<RpcCall> self = this->shared_from_this();
+    calls_.remove(self);
+    // Only the loop's thread may destroy the timers and budgets of a stream.
+    if (!kIsUnary) loop.post([self = std::move(self)] {});
+  }
+
+  // Lets gRPC call OnDone() and OnCancel() without waking one more of its threads.  That is safe
+  // for a unary call, because neither blocks, and no lock is held while it calls gRPC.
+  bool InternalInlineable() override { return kIsUnary; }
 
  protected:
   const Config& config() const { return calls_.config(); }
@@ -129,6 +139,7 @@ class ReactorCall : public Reactor, public Decisions {
 
   std::string connection() const override { return connection_; }
 
+  static constexpr bool kIsUnary = std::is_same_v<Decisions, RpcUnaryCall>;
   static constexpr bool kStreamsPages = std::is_same_v<Decisions, RpcReadCall>;
 
   const GrpcCaller caller_;
