@@ -245,7 +245,7 @@ void AppendQueue::take(const Response& response, Instant now) {
   // Successes are handled before errors, because handling an error may end the connection.
   for (std::size_t i = 0; i < outcomes.size(); ++i) {
     const auto& [position, failed] = outcomes[i];
-    const auto at = pending_.find(response.id + i);
+    const auto at = find(response.id + i);
     // An append that is no longer pending has timed out, so its outcome is ignored.
     if (at == pending_.end()) continue;
     if (failed && failed->kind == ErrorKind::kNotCoordinator) at->second.sent = false;
@@ -319,9 +319,14 @@ void AppendQueue::fail(std::uint64_t id, Failed failed) {
   finish(id, tl::unexpected(std::move(failed)));
 }
 
+// Appends usually end in their order, which needs no search.
+std::map<std::uint64_t, AppendQueue::Pending>::iterator AppendQueue::find(std::uint64_t id) {
+  const auto first = pending_.begin();
+  return first != pending_.end() && first->first == id ? first : pending_.find(id);
+}
+
 void AppendQueue::finish(std::uint64_t id, const ClientResult<Position>& result) {
-  // Appends usually end in their order, which needs no search.
-  const auto at = id == pending_.begin()->first ? pending_.begin() : pending_.find(id);
+  const auto at = find(id);
   HOLDFAST_REQUIRE(at != pending_.end(), id);
   const Done done = std::move(at->second.done);
   pending_.erase(at);

@@ -121,6 +121,7 @@ class AppendQueue {
     std::shared_ptr<const std::uint64_t> last_sequence{};
   };
 
+  std::map<std::uint64_t, Pending>::iterator find(std::uint64_t id);
   bool has_more() const;
   bool has_unanswered() const;
   bool should_ask_first() const;

@@ -49,6 +49,7 @@ std::vector<NodeId> ClockReadings::forget_outdated(Now now) {
 std::vector<ClockReadings::Bounds> ClockReadings::clocks_of(const Configuration& members,
                                                             Now now) const {
   std::vector<Bounds> clocks;
+  clocks.reserve(readings_.size() + 1);
   if (members.contains(self_)) clocks.push_back({now.wall_ms, now.wall_ms});
   for (const auto& [member, reading] : readings_) {
     if (!members.contains(member)) continue;

@@ -88,8 +88,10 @@ CommandIntake::Submitted CommandIntake::submit_once(Log::Writer& writer,
                                                     Instant deadline) {
   HOLDFAST_REQUIRE(command.kind == ServiceRecord::Kind::kCommand, command.kind);
   LogCursor& cursor = uses_.cursor;
+  bool may_append = false;
   const auto may_go_on = [&] {
-    return is_open(time) || uses_.comparison.is_suspended() || !setup_.coordinates();
+    may_append = is_open(time);
+    return may_append || uses_.comparison.is_suspended() || !setup_.coordinates();
   };
   if (!cursor.advanced().await_until(deadline, may_go_on)) {
     const std::string why = uses_.identity_writer.trouble();
@@ -98,7 +100,7 @@ CommandIntake::Submitted CommandIntake::submit_once(Log::Writer& writer,
   }
   if (auto refusal = refusal_of(command.bytes))
     return {{Outcome::kFailed, Failure::kBusy, {}}, {}, std::move(refusal)};
-  if (!is_open(time)) return {{Outcome::kFailed, Failure::kNotElected, {}}};
+  if (!may_append) return {{Outcome::kFailed, Failure::kNotElected, {}}};
   // The call is registered before the append, because the command may be applied before the append
   // returns.
   const CommandResults::Waiter waiting(uses_.results, cursor.applied());

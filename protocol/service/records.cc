@@ -117,7 +117,12 @@ std::uint8_t FieldReader::byte() {
 }
 
 std::uint64_t FieldReader::number(std::uint64_t max) {
-  const auto taken = take_varint([this] { return std::optional(byte()); });
+  std::size_t used = 0;
+  const auto taken = take_varint([&used, rest = rest_]() -> std::optional<std::uint8_t> {
+    if (used == rest.size()) return std::nullopt;
+    return static_cast<std::uint8_t>(rest[used++]);
+  });
+  if (is_whole_) rest_.remove_prefix(used);
   is_whole_ = is_whole_ && taken && *taken <= max;
   return is_whole_ ? *taken : 0;
 }

@@ -31,27 +31,24 @@ std::optional<CommandResult> Sessions::find(const ServiceRecord& command, Positi
 void Sessions::add(const ServiceRecord& command, Position position, Payload answer) {
   if (command.key == IdempotencyKey{}) return;
   HOLDFAST_REQUIRE(answer != nullptr && position > expired_upto_, position, expired_upto_);
-  erase(command.key.client);
-  insert(command.key.client,
-         {command.key.sequence, position, hash_bytes(command.bytes), std::move(answer)});
+  put(command.key.client,
+      {command.key.sequence, position, hash_bytes(command.bytes), std::move(answer)});
   while (size() > sessions_max_ || (size() > 1 && answer_bytes_.used() > answer_bytes_.limit())) {
-    expired_upto_ = clients_by_age_.begin()->first;
-    erase(clients_by_age_.begin()->second);
+    const auto oldest = clients_by_age_.extract(clients_by_age_.begin());
+    expired_upto_ = oldest.key();
+    answer_bytes_.remove(sessions_.extract(oldest.mapped()).mapped().answer->size());
   }
 }
 
-void Sessions::insert(std::uint64_t client, Session session) {
+void Sessions::put(std::uint64_t client, Session session) {
+  Session& last = sessions_[client];
+  if (last.answer) {
+    answer_bytes_.remove(last.answer->size());
+    clients_by_age_.erase(last.position);
+  }
   answer_bytes_.add(session.answer->size());
   clients_by_age_.emplace_hint(clients_by_age_.end(), session.position, client);
-  sessions_.emplace(client, std::move(session));
-}
-
-void Sessions::erase(std::uint64_t client) {
-  const auto found = sessions_.find(client);
-  if (found == sessions_.end()) return;
-  answer_bytes_.remove(found->second.answer->size());
-  clients_by_age_.erase(found->second.position);
-  sessions_.erase(found);
+  last = std::move(session);
 }
 
 void Sessions::save(Sink& out) const {
@@ -82,7 +79,7 @@ void Sessions::restore(Source& in) {
     std::string answer;
     in.read(client, last.sequence, last.position.value, last.command_hash, answer);
     last.answer = std::make_shared<const std::string>(std::move(answer));
-    insert(client, std::move(last));
+    put(client, std::move(last));
   }
 }
 

@@ -68,8 +68,8 @@ class Sessions {
     Payload answer;
   };
 
-  void insert(std::uint64_t client, Session session);
-  void erase(std::uint64_t client);
+  // Replaces the client's earlier session, if there is one.
+  void put(std::uint64_t client, Session session);
 
   std::size_t sessions_max_;
   std::map<std::uint64_t, Session> sessions_;

@@ -38,8 +38,9 @@ std::vector<WatchedWorker::AppliedCommand> WatchedWorker::apply(std::vector<Entr
       std::vector<std::string> lines;
       auto result = workspace.state.apply(record, origin, entry.stamp.time_ms, &lines);
       if (!result) return StateResult<Batch>(tl::unexpect, result.error());
-      const GivenAnswer given{origin, entry.bytes, std::move(*result)};
-      batch->commands.push_back({given, given.hash(), std::move(lines)});
+      GivenAnswer given{origin, entry.bytes, std::move(*result)};
+      const std::uint64_t hash = given.hash();
+      batch->commands.push_back({std::move(given), hash, std::move(lines)});
     }
     batch->sessions = workspace.state.sessions();
     return batch;
