@@ -2,9 +2,11 @@
 
 import argparse
 import contextlib
+import functools
 import json
 import os
 import pathlib
+import re
 import shutil
 import signal
 import subprocess
@@ -124,6 +126,13 @@ class BenchCluster(Cluster):
             self.start(member, programs=programs)
         self.wait_for("all members vote", lambda: all(map(self.votes, self.members)))
         self.wait_for("a member coordinates", self.coordinator)
+        # A new cluster of 0.4.0 writes an older, slower format until then.
+        self.wait_for("the newest format", lambda: self.call("upgrade", "--finish").returncode == 0)
+
+    @functools.cached_property
+    def consent(self) -> list[str]:
+        """The flag that lets `holdfast bench` load a log with entries.  0.4.0 has none."""
+        return ["--yes"] if "--yes" in self.call("bench", "--help").stdout else []
 
     def require_space(self, size: float) -> None:
         if shutil.disk_usage(self.folder).free < size:
@@ -144,7 +153,13 @@ class BenchCluster(Cluster):
             return {}
 
     def votes(self, member: int) -> bool:
-        return self.status(member).get("status") == "VOTING"
+        """The status page of a member that has just started would wait for the others."""
+        url = f"http://127.0.0.1:{self.http_ports()[member - 1]}/metrics"
+        try:
+            with urllib.request.urlopen(url, timeout=10) as answer:
+                return bool(re.search(rb'^holdfast_status{.*"VOTING"} 1$', answer.read(), re.M))
+        except OSError:
+            return False
 
     def start_voting(self, member: int) -> None:
         self.start(member)
@@ -202,11 +217,13 @@ class BenchCluster(Cluster):
         self.wait_for("the members stop writing", is_quiet)
 
     @contextlib.contextmanager
-    def load(self, size: int, seconds: float, rate: int | None = None) -> Iterator[Load]:
+    def load(self, size: int, seconds: float, rate: int | None = None,
+             warm_up: int = 0) -> Iterator[Load]:
         """Appends entries of `size` bytes by one AppendStream, at `rate` or as fast as it can."""
         outstanding = max(1, min(OUTSTANDING, (16 << 20) // size))
         line = [self.programs / "holdfast", "bench", "--config", self.client_config, "--json",
-                "--yes", f"--size={size}B", f"--time={round(seconds * 1000)}ms", "--warm-up=0s",
+                *self.consent, f"--size={size}B", f"--time={round(seconds * 1000)}ms",
+                f"--warm-up={warm_up}s",
                 f"--rate={rate}" if rate else f"--outstanding={outstanding}"]
         pipe = subprocess.PIPE
         with subprocess.Popen(line, stdout=pipe, stderr=pipe, text=True) as process:

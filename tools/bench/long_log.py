@@ -31,6 +31,8 @@ from harness import MB, BenchCluster, Failed
 from machine import Watch
 
 LOADED_SECONDS_MAX = 600
+# A disk can stall at the first writes after large deletions, whether or not a member recovers.
+WARM_UP_SECONDS = 4
 
 
 class Cost(NamedTuple):
@@ -142,8 +144,9 @@ class LongLog:
         # A member that never catches up must not make the load fill the disk.
         room = shutil.disk_usage(cluster.folder).free / (6 * rate * self.size)
         member = self.lose_directory()
-        watch = Watch(cluster.folder)
-        with cluster.load(self.size, min(LOADED_SECONDS_MAX, room), rate) as load:
+        with cluster.load(self.size, min(LOADED_SECONDS_MAX, room), rate, WARM_UP_SECONDS) as load:
+            time.sleep(WARM_UP_SECONDS)
+            watch = Watch(cluster.folder)
             cost, voted = self.recover(member)
             ended_early = load.process.poll() is not None
             load.process.terminate()

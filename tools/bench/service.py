@@ -1,9 +1,10 @@
 #!/usr/bin/python3
-"""Measures a replicated service: service.py BUILD [--megabytes N] [--steps A,B] [--dir DIR]
+"""Measures a replicated service: service.py BUILD [--steps A,B] [--beside BUILD] [--megabytes N]
 
 The service is the ledger of tools/tests/services, on three members.
 
   rate      commands per second, beside plain appends to holdfastd of the same size
+  cost      the members' processor time for a command; with --beside, in turns with another build
   watches   commands per second with and without 10,000 watches, and the delay of one watch
   snapshot  a snapshot of a large state under load: elections, memory, and the wait of commands;
             then a member loses its disk, and its return is compared with a copy of its files
@@ -46,10 +47,11 @@ class ServiceCluster(BenchCluster):
         self.programs = programs
 
     @contextlib.contextmanager
-    def bench(self, connections: int, seconds: float, *flags: str) -> Iterator[Load]:
-        line = [str(self.programs / "holdfast"), "bench", "--yes", f"--config={self.client_config}",
-                *flags,
-                f"--connections={connections}", f"--outstanding={connections}", "--json",
+    def bench(self, connections: int, seconds: float, *flags: str,
+              outstanding: int = 0) -> Iterator[Load]:
+        line = [str(self.programs / "holdfast"), "bench", f"--config={self.client_config}",
+                *self.consent, *flags, f"--connections={connections}",
+                f"--outstanding={outstanding or connections}", "--json",
                 f"--time={round(seconds * 1000)}ms", "--warm-up=300ms", "--deadline=60s"]
         pipe = subprocess.PIPE
         with subprocess.Popen(line, stdout=pipe, stderr=pipe, text=True) as process:
@@ -70,9 +72,11 @@ class ServiceCluster(BenchCluster):
 
 
 @contextlib.contextmanager
-def running(arguments: argparse.Namespace, kind: str) -> Iterator[ServiceCluster]:
+def running(arguments: argparse.Namespace, kind: str,
+            build: pathlib.Path | None = None) -> Iterator[ServiceCluster]:
     """`kind` is log or service."""
-    with harness.temporary_cluster(arguments.build.resolve() / "bin", arguments.dir) as empty:
+    programs = (build or arguments.build).resolve() / "bin"
+    with harness.temporary_cluster(programs, arguments.dir) as empty:
         cluster = ServiceCluster(empty.programs, empty.folder)
         cluster.processes = empty.processes
         if kind != "log":
@@ -102,6 +106,27 @@ def rate(arguments: argparse.Namespace) -> None:
             plain, own = statistics.median(appends), statistics.median(commands)
             print(f"{connections} connections: {own:,.0f} commands/s, {plain:,.0f} appends/s, "
                   f"ratio {own / plain:.2f}", flush=True)
+
+
+def microseconds_of_command(cluster: ServiceCluster) -> float:
+    """With 256 commands in flight on 8 connections, and including the warm-up."""
+    def spent() -> float:
+        return sum(harness.processor_seconds(each.pid) for each in cluster.processes.values())
+
+    first, before = cluster.end(), spent()
+    with cluster.bench(8, 2, f"--submit={COMMAND}", outstanding=256) as load:
+        report_of(load)
+    return 1e6 * (spent() - before) / (cluster.end() - first)
+
+
+def cost(arguments: argparse.Namespace) -> None:
+    with contextlib.ExitStack() as stack:
+        clusters = {build: stack.enter_context(running(arguments, "service", build))
+                    for build in (arguments.build, arguments.beside) if build}
+        rounds = [[microseconds_of_command(each) for each in clusters.values()] for _ in range(5)]
+        for build, costs in zip(clusters, zip(*rounds)):
+            print(f"{build}: {statistics.median(costs):.1f} us for a command "
+                  f"({min(costs):.1f} to {max(costs):.1f})", flush=True)
 
 
 def rate_of(cluster: ServiceCluster, connections: int) -> float:
@@ -214,11 +239,13 @@ def snapshot(arguments: argparse.Namespace) -> None:
 
 
 def main() -> None:
-    steps = {"rate": rate, "watches": watches, "snapshot": snapshot}
+    steps = {"rate": rate, "cost": cost, "watches": watches, "snapshot": snapshot}
     parser = harness.parser_of(__doc__)
     parser.add_argument("build", type=pathlib.Path, help="the build folder, such as build/release")
     parser.add_argument("--megabytes", type=harness.positive_integer, default=1000,
                         help="the size of the state (%(default)s)")
+    parser.add_argument("--beside", type=pathlib.Path, metavar="BUILD",
+                        help="another build folder for the step cost, such as that of 0.4.0")
     harness.add_steps(parser, steps)
     arguments = parser.parse_args()
     with harness.reporting_failures("service.py"):

@@ -150,11 +150,6 @@ class Holdfast(System):
         self.configure(folder)
         try:
             self.cluster.found(daemon)
-            if daemon:
-                # A new cluster of 0.4.0 writes an older, slower format until then.
-                wait_for(lambda: self.cluster.call("upgrade", "--finish").returncode == 0, f"the newest format of {daemon}", 0)
-            # 0.4.0 does not know this flag.
-            self.consent = ["--yes"] if "--yes" in self.cluster.call("bench", "--help").stdout else []
         except BaseException:
             self.cluster.kill_all()
             raise
@@ -168,7 +163,7 @@ class Holdfast(System):
         self.cluster.configure_distant(free_ports(self.ports * MEMBERS), self.delays)
 
     def load(self, outstanding, connections, size, seconds):
-        done = self.cluster.call("bench", *self.consent, "--outstanding", outstanding, "--connections", connections, "--size", f"{size}B",
+        done = self.cluster.call("bench", *self.cluster.consent, "--outstanding", outstanding, "--connections", connections, "--size", f"{size}B",
                                  "--time", f"{seconds}s", "--warm-up", "1s", "--json", timeout=120)
         if done.returncode != 0:
             raise Failed(f"holdfast bench: exit {done.returncode}\n{done.stdout}{done.stderr}")
