@@ -287,11 +287,11 @@ def check_libraries(package, root):
         check(any(f"installed {name}" in installed for name in need.split(" | ")), f"{need} is installed here")
     run("dpkg-deb", "-x", package, root)
     there = {str(path.relative_to(root)) for path in root.rglob("*") if path.is_file()}
-    for file in ("lib/cmake/holdfast/holdfastConfig.cmake", "lib/holdfast/libholdfast_real_calls.a",
+    for file in ("lib/cmake/holdfast/holdfastConfig.cmake", "lib/holdfast/libholdfast_real_client.a",
                  "lib/cmake/holdfast/holdfast_serve.cmake", "lib/holdfast/libholdfast_daemon.a",
                  "lib/pkgconfig/holdfast-client.pc", "include/holdfast/client.h",
                  "share/holdfast/holdfast.proto", "share/doc/libholdfast-dev/examples/copy_lines.cc"):
-        check(f"usr/{file}" in there, f"it has {file}: {there}")
+        check(f"usr/{file}" in there, f"it has {file}")
 
 
 def main():

@@ -5,6 +5,7 @@ import fcntl
 import os
 import pathlib
 import re
+import shutil
 import signal
 import struct
 import subprocess
@@ -174,5 +175,7 @@ def installed_shell(build: pathlib.Path, compiler: str) -> Iterator[Shell]:
         subprocess.run(["cmake", "--install", build, "--component", "dev", "--prefix", prefix],
                        stdout=subprocess.DEVNULL, check=True)
         with new_shell(build / "bin") as shell:
-            shell.must(f"export CMAKE_PREFIX_PATH={prefix} CXX={compiler} PATH={build}/bin:$PATH")
+            # The system's own CMake may be too old.
+            path = f"{build}/bin:{os.path.dirname(shutil.which('cmake') or '')}:$PATH"
+            shell.must(f"export CMAKE_PREFIX_PATH={prefix} CXX={compiler} PATH={path}")
             yield shell
