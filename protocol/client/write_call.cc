@@ -81,6 +81,9 @@ ClientResult<Instant> WriteCall::on_failure(Failed failed, Instant now, Random& 
     last_of_[route_.target().id] = failed;
     reason_ = failed;
   }
+  // Any member can answer a query, so the client need not wait for an overloaded one.
+  if (repeat_ == kAsQuery && failed.kind == ErrorKind::kOverloaded)
+    failed.kind = ErrorKind::kNotReady;
   return std::min(now + route_.move_on(failed, ++attempts_, now, random), deadline_);
 }
 

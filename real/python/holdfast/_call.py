@@ -64,9 +64,13 @@ class Call:
         self._silences: collections.Counter[str] = collections.Counter()
         self._reasons: dict[str, Any] = {}
 
-    def extend(self, seconds: float) -> None:
-        """The time in which the reader of a stream does something else does not count."""
-        self._renewed_at += seconds
+    def extend(self, seconds: float, *, was_waiting: bool = False) -> None:
+        """The time in which the reader of a stream does something else does not count.
+
+        But a short pause between two polls counts, or a reader that never blocks would never
+        notice an outage.  A healthy machine is checked within the rest of the time.
+        """
+        self._renewed_at += max(0, seconds - self._timeout / 8) if was_waiting else seconds
 
     def left(self) -> float:
         return self._renewed_at + self._timeout - time.monotonic()
@@ -274,8 +278,8 @@ class Call:
         if {at for at, why in self._reasons.items() if why.kind == "refused"} >= set(known):
             raise Refused(f"{address}: {failure.text}", failure.kind) from None
         self._require_fit_certificates(known)
-        # Other machines would only pass the request back to an overloaded one.
-        if failure.kind != "overloaded":
+        # Other machines would only pass the request back to an overloaded coordinator.
+        if failure.kind != "overloaded" or self._needs != Needs.COORDINATOR:
             # The client does not return at once to a coordinator that has failed this call.
             named = failure.coordinator_address if failure.kind == "not_coordinator" else ""
             self.machines.leave(self._machine, "" if named in self._reasons else named)

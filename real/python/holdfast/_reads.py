@@ -100,17 +100,18 @@ def watch(call: Call, request: Any) -> Yielding[Answer]:
         # nothing new to send cannot show.
         first = yield from question.query(request)
         call.renew()
-        if first.answer != given:
-            given = first.answer
-            yield [Answer(first.position, given)]
-        rest = request_of("Watch", {"question": request.question, "previous": first})
+        if given is None:
+            given = first
+            yield [Answer(given.position, given.answer)]
+        # Only the machine can tell whether a restore has lost the state of the given answer.
+        rest = request_of("Watch", {"question": request.question, "previous": given})
         try:
             with call.open(rest, math.inf) as responses:
                 while (newest := (yield from call.follow(responses))) is not None:
                     # The answer may have changed and changed back while the reader was busy.
-                    if newest.answer != given:
-                        given = newest.answer
-                        yield [Answer(newest.position, given)]
+                    if newest.answer != given.answer:
+                        given = newest
+                        yield [Answer(given.position, given.answer)]
             raise _ended()
         except Failed as failed:
             yield from call.prepare_retry(failed)

@@ -25,33 +25,45 @@ class Source(Generic[T]):
         self._call = call
         self._logic = logic
         self._left_at = time.monotonic()
+        self._was_waiting = False
+        # Why the logic cannot go on.  It would otherwise look like the stream's regular end.
+        self._error: Error | None = None
 
     def fill(self, timeout: float) -> Steps[None]:
         """Returns when an item is ready, the stream has ended, or the time is over."""
         end = time.monotonic() + timeout
-        self._call.extend(time.monotonic() - self._left_at)
+        self._call.extend(time.monotonic() - self._left_at, was_waiting=self._was_waiting)
         try:
             while not self.ready and not self.is_closed:
-                step = self._advance()
-                if isinstance(step, list):
-                    self.ready.extend(step)
-                elif step is None:
-                    self.close()
-                elif time.monotonic() < end:
-                    yield Wait(step.bell, min(step.until, end))
-                else:
-                    return
+                if self._error:
+                    raise self._error
+                if wait := self._advance():
+                    if time.monotonic() >= end:
+                        return
+                    yield Wait(wait.bell, min(wait.until, end))
         finally:
             self._left_at = time.monotonic()
+            self._was_waiting = not self.ready
 
-    def _advance(self) -> Wait | list[T] | None:
+    def _advance(self) -> Wait | None:
+        """Runs the logic until it must wait, has items, or ends."""
         try:
-            return next(self._logic, None)
-        except ValueError:
-            # Another thread may be closing the generator at this moment.
-            if not self.is_closed:
-                raise
+            step = next(self._logic, None)
+            if isinstance(step, Wait):
+                return step
+            if step is None:
+                self.close()
+            else:
+                self.ready.extend(step)
             return None
+        except BaseException as error:
+            # Another thread may be closing the generator at this moment.
+            if isinstance(error, ValueError) and self.is_closed:
+                return None
+            self._error = error if isinstance(error, Error) else Error(
+                f"this stream was interrupted by {type(error).__name__}, and cannot go on; open a "
+                "new one after the last item that you have got")
+            raise
         finally:
             if self.is_closed:
                 self.close()

@@ -11,7 +11,7 @@ from ._arguments import require_number
 from ._call import UNSURE, Call
 from ._connection import Failed
 from ._messages import request_of
-from ._results import Answer, Error, Incomplete, Key, OutcomeUnknown, Unavailable
+from ._results import Answer, Error, Incomplete, Key, OutcomeUnknown, Refused, Unavailable
 from ._waiting import Steps
 
 # An attempt of a write gets the time that its bytes need at this rate, in addition to its patience.
@@ -41,9 +41,11 @@ class _Write:
     def fail(self, error: Error) -> None:
         """An error says nothing about earlier attempts."""
         key = Key(*self.key)
+        when = " once the last error is cured" if isinstance(error, Refused) else ""
         self.outcome = error if not self.may_have_written else OutcomeUnknown(
             "outcome unknown: the write may be in the log, or may still be added; repeat it with "
-            f"key={key} and after={self.after}. The last error: {error}", key, self.after, False)
+            f"key={key} and after={self.after}{when}. The last error: {error}",
+            key, self.after, False)
 
     def note(self, call: Call, failure: Any) -> None:
         """Takes in the failure of an attempt."""

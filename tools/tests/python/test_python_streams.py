@@ -2,6 +2,7 @@
 
 import asyncio
 
+import grpc
 import pytest
 
 import holdfast
@@ -50,6 +51,34 @@ def test_a_watch_gives_the_newest_answer_and_can_be_ended(machines):
     machines.up(1, 2, 3)
     last = client.submit(b"put k back", timeout=PATIENCE).position
     assert watch.poll(PATIENCE).data == b"%d back" % last
+
+
+def test_a_stream_that_has_failed_does_not_look_complete(machines):
+    machines.found_log()
+    client = machines.client(silence=BRIEF)
+    client.append(b"entry", timeout=PATIENCE)
+    news, all_ = client.tail(outage_timeout=2), client.read(batch_timeout=1)
+    assert news.poll(0.1) is None
+    machines.kill_all()
+    with pytest.raises(holdfast.Unavailable):
+        wait_until(lambda: news.poll(0), "a reader that never blocks notices the outage", machines)
+    for _ in range(2):
+        with pytest.raises(holdfast.Unavailable):
+            list(all_)
+
+
+def test_an_interrupted_stream_does_not_look_complete(cluster, monkeypatch):
+    def interrupt(_):
+        raise KeyboardInterrupt
+
+    with holdfast.Client.open(cluster.client_config) as client:
+        client.append(b"entry", timeout=PATIENCE)
+        entries = client.read(batch_timeout=PATIENCE)
+        monkeypatch.setattr(holdfast._reads, "_entry_of", interrupt)
+        with pytest.raises(KeyboardInterrupt):
+            next(entries)
+        with pytest.raises(holdfast.Error, match="interrupted by KeyboardInterrupt"):
+            list(entries)
 
 
 def test_tasks_can_be_cancelled(cluster):
@@ -106,3 +135,20 @@ def test_the_feed_goes_on_at_other_members(machines):
         machines.up(member)
     assert seen == events[3:]
     assert next(event for page in client.changes(0) for event in page.events) == events[0]
+
+
+def test_a_dump_passes_over_a_member_that_serves_two_others(machines):
+    machines.found_kv()
+    client = machines.client()
+    for key in range(8):
+        client.submit(b"put %d " % key + b"x" * 900_000, timeout=PATIENCE)
+    # These two consumers read only the first page.
+    options = [("grpc.http2.bdp_probe", 0)]
+    with grpc.insecure_channel(machines.address(1, "grpc_address"), options) as channel:
+        slow = [channel.unary_stream("/holdfast.v1.Log/Dump")(b"") for _ in range(2)]
+        assert all(next(pages) for pages in slow)
+        command = ("changes", "--dump", "--deadline=5s")
+        named = machines.call(*command[:2], "--at", machines.address(1, "client_address"))
+        assert "other consumers are reading dumps" in named.stderr
+        assert len(machines.client().dump(timeout=5).events) == 8
+        assert len(machines.call(*command).stdout) > 8 * 900_000

@@ -77,6 +77,20 @@ def test_running_clients_go_on_at_the_heir(cluster, running):
     assert "only a restart" not in cluster.log(1).read_text()
 
 
+def test_a_waiting_watch_is_told_that_its_answer_was_lost(machines):
+    machines.found_kv()
+    client = machines.client()
+    client.submit(b"put owner alice", timeout=PATIENCE)
+    restore = Restore(machines)
+    client.submit(b"put owner bob", timeout=PATIENCE)
+    watch = client.watch(b"owner", outage_timeout=PATIENCE)
+    assert next(watch).data.endswith(b"bob") and watch.poll(0.2) is None
+    restore.start_on_trial()
+    restore.commit(f"earlier_ids = [{restore.old}]")
+    with pytest.raises(holdfast.Truncated, match="was lost in a restore"):
+        next(watch)
+
+
 def test_without_the_key_old_clients_are_refused(cluster):
     with holdfast.Client.open(cluster.client_config) as client:
         client.append(b"kept", timeout=PATIENCE)
