@@ -74,27 +74,24 @@ std::string problem_with_folder(const std::string& folder) {
 
 std::string save_files(sim::World& world,
                        const scenarios::RunPlan& plan,
-                       const std::string& folder) try {
+                       const std::string& folder) {
   bool has_saved = false;
   for (NodeId id{1}; id.value <= plan.world.nodes; ++id.value) {
     world.disk(id).show_power_loss();
     const sim::Entry root = world.disk(id).file_system().look_up("/");
     if (root.directory->entries.empty()) continue;
     const DiskSaver saver(subject_of(plan), fs::path(folder) / fmt::format("node{}", id.value));
-    saver.save(root, "");
+    try {
+      saver.save(root, "");
+    } catch (const fs::filesystem_error& error) {
+      return fmt::format(
+          "--save-files: cannot write {}: {}; the copy is incomplete, so name another folder",
+          error.path1().string(),
+          error.code().message());
+    }
     has_saved = true;
   }
-  if (has_saved) return "";
-  return subject_of(plan).runs_log()
-             ? "--save-files: no machine has a file; members have files only with `store leveldb`"
-             : "--save-files: no machine has a file; try a later event with --until";
-
-} catch (const fs::filesystem_error& error) {
-  return fmt::format(
-      "--save-files: cannot write {}: {}; the copy is incomplete, so remove it and "
-      "name another folder",
-      error.path1().string(),
-      error.code().message());
+  return has_saved ? "" : "--save-files: no machine has a file when this run ends";
 }
 
 }  // namespace holdfast::tools

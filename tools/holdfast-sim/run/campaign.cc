@@ -16,6 +16,7 @@
 #include "sim/fingerprint.h"
 
 #include "scenarios/catalog/overrides.h"
+#include "tools/holdfast-sim/base/load.h"
 #include "tools/holdfast-sim/base/plan_file_writer.h"
 #include "tools/holdfast-sim/base/pool.h"
 #include "tools/holdfast-sim/base/print.h"
@@ -410,7 +411,14 @@ tl::expected<Shrunk, std::string> shrink_failure(FailedSeed& failed,
   if (!plan) return tl::unexpected(plan.error());
   auto shrunk = shrink(*plan, options);
   if (!shrunk) return shrunk;
-  const std::string path = small_path_of(failed.file);
+  std::string path = small_path_of(failed.file);
+  // The user may have spent much longer on shrinking this seed.
+  const auto items = [](const scenarios::RunPlan& of) {
+    return of.faults.size() + of.operations.size();
+  };
+  if (const auto earlier = load_run(path, choice);
+      earlier && items(earlier->plan) < items(shrunk->plan))
+    path.insert(path.rfind(".small.plan"), ".again");
   if (std::string problem = write_small_plan(*shrunk, path); !problem.empty()) {
     return tl::unexpected(std::move(problem));
   }

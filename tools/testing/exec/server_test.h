@@ -78,6 +78,7 @@ struct ServerTest {
     std::string bytes;
     unsigned mode = 0644;
     bool has_placeholders = false;
+    bool is_folder = false;
   };
 
   // Returns null if there is no such call.

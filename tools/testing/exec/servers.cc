@@ -78,11 +78,13 @@ void write_files(const ServerTest& test, const ProgramContext& context) {
     fs::remove_all(old);
   fs::create_directory("/tmp");
   for (const auto& [path, file] : files) {
-    fs::create_directories(fs::path(path).parent_path());
-    std::ofstream out(path);
-    out << (file.has_placeholders ? filled(file.bytes, values_of(context)) : file.bytes);
-    if (!out.flush())
-      throw fs::filesystem_error("cannot write", path, {errno, std::system_category()});
+    fs::create_directories(file.is_folder ? fs::path(path) : fs::path(path).parent_path());
+    if (!file.is_folder) {
+      std::ofstream out(path);
+      out << (file.has_placeholders ? filled(file.bytes, values_of(context)) : file.bytes);
+      if (!out.flush())
+        throw fs::filesystem_error("cannot write", path, {errno, std::system_category()});
+    }
     fs::permissions(path, static_cast<fs::perms>(file.mode));
   }
 }

@@ -306,14 +306,45 @@ class TestReader final : public real::ConfigReader {
           test_.program.without.push_back(kind);
   }
 
-  std::string copy_file(const fs::path& real_path, const std::string& path) {
-    const auto bytes = tools::read_file(real_path, kCopiedBytesMax);
-    if (!bytes) return bytes.error();
-    if ((copied_bytes_ += bytes->size() + path.size()) > kCopiedBytesMax)
-      return "has more than 16 MiB; use `show` for files that are only read";
-    test_.files[path] = {*bytes, static_cast<unsigned>(fs::status(real_path).permissions())};
-    test_.executables.inputs.insert(real_path);
+  // Programs would find the real file there, and never the one on the simulated disk.
+  std::string problem_if_hidden(const std::string& path) const {
+    for (const std::string& real : real_paths_) {
+      if (path != real && !path.starts_with(real + "/")) continue;
+      return fmt::format(
+          "programs would not find {}, because they see the real {} there; use another path, or "
+          "list all of these files under `copy` or all under `show`",
+          path,
+          real);
+    }
     return "";
+  }
+
+  // Copies a file, or a folder with all that is in it.  Symbolic links are followed.
+  std::string copy(const fs::path& real_path, const std::string& path) {
+    std::error_code error;
+    const fs::file_status status = fs::status(real_path, error);
+    if (error) return real_path.string() + " cannot be read: " + error.message();
+    if (!fs::is_regular_file(status) && !fs::is_directory(status)) return "";
+    if (std::string problem = problem_if_hidden(path); !problem.empty()) return problem;
+    ServerTest::File& file = test_.files[path];
+    file = {.mode = static_cast<unsigned>(status.permissions()),
+            .is_folder = fs::is_directory(status)};
+    if (!file.is_folder) {
+      const auto bytes = tools::read_file(real_path, kCopiedBytesMax);
+      if (!bytes) return bytes.error();
+      file.bytes = *bytes;
+      test_.executables.inputs.insert(real_path);
+    }
+    if ((copied_bytes_ += file.bytes.size() + path.size()) > kCopiedBytesMax)
+      return "has more than 16 MiB; use `show` for files that are only read";
+    if (!file.is_folder) return "";
+    file.mode |= static_cast<unsigned>(fs::perms::owner_all);
+    std::string problem;
+    for (fs::directory_iterator each(real_path, error), end;
+         !error && each != end && problem.empty();
+         each.increment(error))
+      problem = copy(each->path(), posix::normal_path(path, each->path().filename().string()));
+    return error ? real_path.string() + " cannot be read: " + error.message() : problem;
   }
 
   void read_real_files() {
@@ -334,17 +365,13 @@ class TestReader final : public real::ConfigReader {
               return real_path.string() + " does not exist; paths are relative to this file";
             if (path == "/")
               return "names the root of a simulated disk; name files or folders within it";
-            if (key == "show") return test_.program.shown[path] = real_path, "";
-            if (!fs::is_directory(real_path)) return copy_file(real_path, path);
-            std::string problem;
-            for (fs::recursive_directory_iterator each(real_path, error), end;
-                 !error && each != end && problem.empty();
-                 each.increment(error))
-              if (each->is_regular_file())
-                problem = copy_file(
-                    each->path(),
-                    posix::normal_path(path, each->path().lexically_relative(real_path).string()));
-            return error ? real_path.string() + " cannot be read: " + error.message() : problem;
+            if (key == "copy") return copy(real_path, path);
+            if (path == "/etc")
+              return "would hide the machines' /etc/hosts; name files in it, or list it under "
+                     "`copy`";
+            real_paths_.push_back(path);
+            test_.program.shown[path] = real_path;
+            return "";
           });
     }
   }
@@ -417,7 +444,7 @@ class TestReader final : public real::ConfigReader {
     });
     for_each_text("files", [&](const std::string& path, const std::string& bytes) {
       test_.files[posix::normal_path("/", path)] = {.bytes = bytes, .has_placeholders = true};
-      return "";
+      return problem_if_hidden(posix::normal_path("/", path));
     });
     for_each_text("failing_calls", [&](const std::string& call, const std::string& error) {
       const int number = test_.program.failing_calls[call] = number_named(error, ::strerrorname_np);
@@ -645,6 +672,8 @@ class TestReader final : public real::ConfigReader {
   const fs::path folder_;
   ServerTest test_;
   std::uint64_t copied_bytes_ = 0;
+  // The paths at which programs see real files, apart from the programs themselves.
+  std::vector<std::string> real_paths_{posix::kSystemFolders.begin(), posix::kSystemFolders.end()};
 };
 
 }  // namespace

@@ -78,6 +78,9 @@ std::string RemoteProcess::progress_note() {
   std::optional<Message> reply = channel_.receive();
   for (; reply && reply->kind == kStack; reply = channel_.receive())
     stacks.push_back(*reply);
+  // Beside executables, the test program only waits for them.
+  const auto is_of_test = [](const Message& stack) { return stack.numbers[0] == 0; };
+  if (!std::ranges::all_of(stacks, is_of_test)) std::erase_if(stacks, is_of_test);
   std::string text;
   for (std::size_t i = 0; i < kStacksMax && !stacks.empty(); ++i) {
     const Message first = stacks.front();

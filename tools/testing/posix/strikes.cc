@@ -26,8 +26,13 @@ bool is_allowed(sim::FaultKind kind, const testing::Program& program) {
 std::vector<sim::UnsyncedData> losses_of(const testing::Program& program) {
   using Data = sim::UnsyncedData;
   std::vector<Data> losses;
-  if (is_allowed(sim::FaultKind::kCrashLost, program)) losses.assign(3, Data::kLost);
-  if (is_allowed(sim::FaultKind::kCrashTorn, program)) losses.push_back(Data::kTorn);
+  using enum sim::FaultKind;
+  if (is_allowed(kCrashLost, program)) losses.assign(4, Data::kLost);
+  for (const auto& [kind, loss] : {std::pair(kCrashPrefix, Data::kPrefix),
+                                   std::pair(kCrashTorn, Data::kTorn),
+                                   std::pair(kCrashSectors, Data::kSectors),
+                                   std::pair(kCrashStretched, Data::kStretched)})
+    if (is_allowed(kind, program)) losses.push_back(loss);
   return losses;
 }
 

@@ -53,6 +53,9 @@ def with_call(command, more=""):
     ('date = "2031-01-01"\n' + with_call('["true"]'), "without quotes"),
     ('show = ["none"]\n' + with_call('["true"]'), "none does not exist"),
     ('copy = [".."]\n' + with_call('["true"]'), "names the root of a simulated disk"),
+    ('show = ["/etc"]\n' + with_call('["true"]'), "would hide the machines' /etc/hosts"),
+    ('files = {"/usr/local/own" = ""}\n' + with_call('["true"]'), "they see the real /usr there"),
+    ('show = ["t.toml"]\ncopy = ["t.toml"]\n' + with_call('["true"]'), "see the real /t.toml"),
     (with_call('["true"]', '[failing_calls]\nfrok = "EPERM"'), "'frok' is no system call"),
     (with_call('["true"]', '[failing_calls]\nfork = "no"'), "the name of an errno"),
 ])
@@ -171,6 +174,24 @@ def test_nothing_reaches_the_real_machine(simulator, tmp_path):
     assert "Read-only file system" in told and "Connection refused" in told
     assert (tmp_path / "shown/file").read_text() == "real\n"
     assert not (tmp_path / "made").exists()
+
+
+def test_a_copied_folder_is_whole(simulator, tmp_path):
+    (tmp_path / "var/empty").mkdir(parents=True)
+    (tmp_path / "var").chmod(0o700)
+    (tmp_path / "other").mkdir()
+    (tmp_path / "other/file").write_text("text\n")
+    (tmp_path / "var/link").symlink_to("../other")
+    text = """copy = ["var"]
+        [nodes]
+        run = ["sh", "-c", "stat -c 'mode %a' var; ls -d var/empty; cat var/link/file; sleep 1d"]
+        [calls.act]
+        run = ["true"]"""
+    told = play(simulator, text, "replay", 1, "--trace")
+    for line in ("mode 700", "var/empty", "text"):
+        assert re.search(f"prints +{line}\n", told)
+    (tmp_path / "var/circle").symlink_to(".")
+    assert "cannot be read" in play(simulator, text, exit_code=2)
 
 
 def test_disks_are_filled_and_signals_arrive(simulator, tmp_path):

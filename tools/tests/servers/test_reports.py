@@ -79,6 +79,16 @@ def test_a_loss_gives_the_size_and_until_lists_the_files(simulator):
                                      exit_code=12)
 
 
+def test_a_second_run_keeps_a_smaller_plan(simulator):
+    script(simulator, "test -e log && exit 9; touch log; sync; sleep 1d")
+    text = '[nodes]\nrun = ["./client"]\nwrong = [9]\n[calls.act]\nrun = ["true"]'
+    play(simulator, text, *seeds(5), exit_code=12)
+    [small] = simulator.folder.glob("holdfast-failures/*.small.plan")
+    before = small.read_text()
+    told = play(simulator, text, *seeds(5, "--shrink-budget", "1ms"), exit_code=12)
+    assert small.read_text() == before and ".again.small.plan" in told
+
+
 def test_saved_files_are_what_the_next_start_finds(simulator):
     script(simulator, "test -e log && exit 9; mkdir -m 700 data; truncate -s 3M data/sparse; "
            "ln -s /etc/hosts data/absolute; ln -s ../../../log data/outside; "

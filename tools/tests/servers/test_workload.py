@@ -260,6 +260,23 @@ def test_assertions_of_a_server_count(simulator, text, exit_code, words):
     assert re.search(words, play(simulator, text, *seeds(2, "--no-shrink"), exit_code=exit_code))
 
 
+@pytest.mark.parametrize("file", ["$ANTITHESIS_OUTPUT_DIR//sdk.jsonl", "sdk.jsonl"])
+def test_the_file_of_assertions_has_many_spellings(simulator, file):
+    failed = assertion("always", False, True, False)
+    script(simulator, f"cd $ANTITHESIS_OUTPUT_DIR; echo '{failed}' >> {file}; sleep 1d", "server")
+    text = f'faults = []\n{ACT}[nodes]\nrun = ["./server"]'
+    assert "not always: the sums agree" in play(simulator, text, exit_code=12)
+
+
+def test_an_aimed_crash_can_leave_zeros(simulator):
+    script(simulator, """[ "$(tr -d '\\0' < log | wc -c)" = "$(wc -c < log)" ] || exit 9
+        while sleep 0.1; do echo entry >> log; sync log; done""", "server")
+    text = ('calls_max = 10\nfaults = ["crash_stretched"]\nfiles = {log = ""}\n'
+            f'{ACT}[nodes]\nrun = ["./server"]\nwrong = [9]\nsignals = []\nkill_children = false')
+    told = play(simulator, text, *seeds(8, "--no-shrink", "--trace"), exit_code=12)
+    assert re.search(r"struck +before the sync of /log", told) and "now zeros" in told
+
+
 def test_assertions_of_the_first_commands_count(simulator):
     failed = assertion("always", False, True, False)
     script(simulator, f"echo '{failed}' >> $ANTITHESIS_SDK_LOCAL_OUTPUT", "make")

@@ -111,8 +111,7 @@ long AttributeCalls::answer_about_changes(const SystemCall& call) {
 
 long AttributeCalls::status(const Name& name, struct stat* result) {
   const bool is_open = (name.flags & AT_EMPTY_PATH) != 0 && *name.text == '\0';
-  const auto description =
-      is_open ? descriptors_.find(name.directory) : descriptors_.device(name.text);
+  const auto description = is_open ? descriptors_.find(name.directory) : paths_.device(name);
   *result = {.st_dev = 1, .st_nlink = 1, .st_uid = kUserId, .st_gid = kUserId, .st_blksize = 4096};
   if (description && !std::dynamic_pointer_cast<DiskFile>(description)) {
     result->st_mode = description->type() | 0666;
@@ -156,7 +155,7 @@ long AttributeCalls::extended_status(const Name& name, struct statx* result) {
 }
 
 long AttributeCalls::access(const Name& name, int wanted) {
-  if (descriptors_.device(name.text)) return 0;
+  if (paths_.device(name)) return 0;
   const Paths::Found found = paths_.find(name);
   if (!found) return found.error();
   if ((wanted & W_OK) != 0 && (*found)->is_real()) return -EROFS;
@@ -165,7 +164,7 @@ long AttributeCalls::access(const Name& name, int wanted) {
 
 long AttributeCalls::read_link(const Name& name, std::span<char> to) {
   const Paths::Found found = paths_.find(name);
-  if (!found && descriptors_.device(name.text)) return -EINVAL;
+  if (!found && paths_.device(name)) return -EINVAL;
   if (!found || !(*found)->is_link()) return found ? -EINVAL : found.error();
   return static_cast<long>((*found)->link_target.copy(to.data(), to.size()));
 }

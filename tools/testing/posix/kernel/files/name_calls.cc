@@ -153,7 +153,7 @@ tl::expected<std::shared_ptr<DiskFile>, long> NameCalls::open_file(Name name,
 }
 
 long NameCalls::open(const Name& name, int flags, mode_t mode) {
-  if (const auto device = descriptors_.device(name.text)) return descriptors_.add(device, flags);
+  if (const auto device = paths_.device(name)) return descriptors_.add(device, flags);
   // O_TMPFILE is refused, as on some real file systems.
   if ((flags & O_TMPFILE) == O_TMPFILE) return threads_.decline("open(O_TMPFILE)", EOPNOTSUPP);
   // As on Linux, a lack of descriptors is detected first, so that this error does not leave a file

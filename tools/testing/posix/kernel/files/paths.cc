@@ -70,6 +70,14 @@ Paths::Found Paths::find(const Name& name) {
   return place->inode;
 }
 
+std::shared_ptr<Description> Paths::device(const Name& name) {
+  if (name.text == nullptr) return nullptr;
+  const auto base = descriptors_.find<DiskFile>(name.directory);
+  if (!base && name.directory != AT_FDCWD && *name.text != '/') return nullptr;
+  const std::string& folder = base ? base->inode()->path : threads_.process().working_directory;
+  return descriptors_.device(normal_path(folder, name.text).c_str());
+}
+
 std::shared_ptr<Inode> Paths::look_up_real(const std::string& path) {
   const auto [known, is_new] = real_inodes_.try_emplace(path);
   if (!is_new) return known->second;

@@ -47,6 +47,9 @@ class Paths {
   // Like resolve(), but the file must exist.
   Found find(const Name& name);
 
+  // Opens the device that `name` means, such as /dev/null.  Returns null if it means none.
+  std::shared_ptr<Description> device(const Name& name);
+
   // Requires: `path` is as in Place.  The result is null if there is no such file.
   Found look_up(const std::string& path);
 

@@ -51,7 +51,7 @@ void tell_unwinder(const AddressSpace::Code& code) {
 RealFiles::RealFiles(Simulator& simulator, std::map<std::string, std::string> shown)
     : simulator_(simulator),
       shown_(std::move(shown)) {
-  for (const char* path : {"/usr", "/lib", "/lib64", "/bin", "/sbin"})
+  for (const char* path : kSystemFolders)
     shown_.emplace(path, path);
 }
 

@@ -3,6 +3,7 @@
 // The real files that executables may read: the system's programs and libraries, and those of
 // Program::shown.  Nothing here can change a real file.
 
+#include <array>
 #include <map>
 #include <optional>
 #include <string>
@@ -12,6 +13,9 @@
 #include "tools/testing/posix/kernel/simulator.h"
 
 namespace holdfast::posix {
+
+// Executables always see these real folders.
+inline constexpr std::array kSystemFolders{"/usr", "/lib", "/lib64", "/bin", "/sbin"};
 
 class RealFiles {
  public:
