@@ -71,6 +71,7 @@ BackupResult<void> copy_backup(const std::string& file,
   head.end = changes.end.value_or(head.end);
   if (const auto gap = head.gaps.around(head.end)) head.end = gap->first.previous();
   head.gaps = head.gaps.below(head.end);
+  if (changes.retention) head.retention = changes.retention;
   if (head.retention) {
     for (Retention::Hold& hold : head.retention->holds)
       hold.from = std::min(hold.from, head.end.next());

@@ -38,6 +38,8 @@ struct BackupChanges {
   // Replaces the roles and revocations of the backup, and sets BackupHead::has_checked_roles, so
   // that a restore trusts them.
   std::optional<Access> access{};
+  // Replaces the limits and holds of the backup.
+  std::optional<Retention> retention{};
 };
 
 // Writes the backup `file`, with `changes` applied, to the file `copy`, which must not exist yet.

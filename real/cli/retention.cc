@@ -11,6 +11,7 @@
 #include <nlohmann/json.hpp>
 
 #include "protocol/client/readers.h"
+#include "protocol/server/wanted_retention.h"
 #include "protocol/text/units.h"
 
 #include "real/cli/call.h"
@@ -230,6 +231,14 @@ int hold(const RetentionArguments& arguments, const Call& call) {
 int release(const RetentionArguments& arguments, const Call& call) {
   const auto before = preview(call, {});
   if (!before) return complain(before.error());
+  // The hold of a restore protects the log from limits that the operator may have forgotten.
+  // Setting any limit ends that hold too, so a preview of the present limits shows the effect.
+  if (*before && !arguments.yes && arguments.name == real::restored_hold().name) {
+    const auto after = preview(call, {.age_ms = (*before)->retention.age_ms});
+    if (!after) return complain(after.error());
+    if (*after && removes_most(call, **after) && !may_remove_most(**after))
+      return static_cast<int>(ExitCode::kUsage);
+  }
   const int code = ask(arguments, call, [&](real::Client& client) {
     return client.release_hold(arguments.name, call.patience);
   });
@@ -286,9 +295,10 @@ void add_retention_commands(CLI::App& app, const std::function<void(int)>& done)
   holding->add_option("NAME", arguments->name, "The reader")->required();
   holding->add_option("--from", arguments->from, "The first position that the reader needs")
       ->required();
-  add("release", "Release a reader's hold", release)
-      ->add_option("NAME", arguments->name, "The reader")
-      ->required();
+  CLI::App* const releasing = add("release", "Release a reader's hold", release);
+  releasing->add_option("NAME", arguments->name, "The reader")->required();
+  releasing->add_flag(
+      "--yes", arguments->yes, "Release `restored` although most of the log would be deleted");
 }
 
 }  // namespace holdfast::tools

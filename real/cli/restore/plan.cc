@@ -34,6 +34,26 @@ std::vector<std::string> edits_in(const std::string& on_machine, const Holder& h
   return keys;
 }
 
+// Returns settings that keep every entry which either of the two would keep.  The cluster's may be
+// newer than the backup's, but they may also be the mistake that the restore is to undo.
+Retention most_lenient(const Retention& stored, const Retention& present) {
+  const auto wider = [](std::uint64_t a, std::uint64_t b) {
+    return a == 0 || b == 0 ? 0 : std::max(a, b);
+  };
+  Retention both{wider(stored.age_ms, present.age_ms), wider(stored.bytes, present.bytes)};
+  std::vector<Retention::Hold> all = stored.holds;
+  all.append_range(present.holds);
+  std::ranges::stable_sort(all, {}, &Retention::Hold::from);
+  // If there are too many holds, the lowest ones protect all that the others would.
+  for (const Retention::Hold& hold : all) {
+    if (both.holds.size() < Retention::kHoldsMax &&
+        !std::ranges::contains(both.holds, hold.name, &Retention::Hold::name))
+      both.holds.push_back(hold);
+  }
+  std::ranges::sort(both.holds, {}, &Retention::Hold::name);
+  return both;
+}
+
 class RestorePlanner {
  public:
   RestorePlanner(const ClusterFolder& folder,
@@ -64,7 +84,9 @@ class RestorePlanner {
         .map([this] {
           say_what_is_dropped();
           say_what_clients_need();
-          return RestorePlan{record_, {.end = source_.chosen.end, .access = access_}};
+          return RestorePlan{
+              record_,
+              {.end = source_.chosen.end, .access = access_, .retention = choose_retention()}};
         });
   }
 
@@ -209,6 +231,10 @@ class RestorePlanner {
     if (folder_.access) {
       access_.roles = folder_.access->roles;
       access_.authors = folder_.access->authors;
+      if (is_same_log()) {
+        for (const auto& [hold, owner] : folder_.access->owners)
+          access_.owners[hold] = owner;
+      }
       return {};
     }
     const auto administrator = folder_.find("client");
@@ -359,6 +385,19 @@ class RestorePlanner {
     }
     if (!record_.advice.empty())
       say("The cluster's roles are unknown, so at first only the administrator gets in.");
+  }
+
+  // Also prints the result, if it limits the log.
+  std::optional<Retention> choose_retention() const {
+    std::optional<Retention> kept = head_.retention;
+    const bool knows_present = folder_.access && is_same_log();
+    if (kept && knows_present) kept = most_lenient(*kept, folder_.retention);
+    if (kept && kept->has_limit()) {
+      say(fmt::format("The restored log has {}.{}",
+                      stored_retention_text(kept),
+                      knows_present ? "" : " Limits and holds from after the backup are lost."));
+    }
+    return kept;
   }
 
   // This is only a forecast.  The stopped directories decide.

@@ -102,7 +102,10 @@ bool ask_about_log(ClusterFolder& folder, const Holder& as) {
     folder.clock_ms = std::max(folder.clock_ms, status->clock_ms);
     if (status->role != real::MemberRole::kCoordinator) continue;
     const auto report = client.show_retention(member.client_address, folder.patience);
-    if (report) folder.access = report->access;
+    if (report) {
+      folder.access = report->access;
+      folder.retention = report->retention;
+    }
     is_allowed = report || report.error().kind != real::ErrorKind::kNotAllowed;
   }
   return is_allowed && !folder.statuses.empty();

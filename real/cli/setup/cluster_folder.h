@@ -74,6 +74,8 @@ struct ClusterFolder {
   real::ListOfMembers list = {};
   // The roles and revocations in the cluster's log.  Unset if no coordinator has told them.
   std::optional<Access> access = {};
+  // The limits and holds.  They are valid only if `access` is set.
+  Retention retention = {};
   bool runs_service = false;
   // The status of each member that answers.
   std::map<NodeId, real::MemberStatus> statuses = {};

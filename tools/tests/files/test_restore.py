@@ -38,6 +38,20 @@ def test_stops_before_a_bad_write(local, flag):
     local.must("holdfast check-backup short", "short: intact, 1 entries...")
 
 
+def test_later_holds_and_wider_limits_stay(local):
+    local.running()
+    local.must("holdfast retention set --size 1MiB --age 2d")
+    local.must("holdfast retention hold early --from 1")
+    local.back_up()
+    local.must("holdfast retention release early && holdfast retention hold billing --from 1")
+    local.must("holdfast retention set --size 50GiB --age 1d")
+    local.must(RESTORE, "...The restored log has age 2d, size 50GiB, hold billing from 1, "
+                        "hold early from 1....")
+    kept = json.loads(local.must("holdfast retention show --json"))
+    assert (kept["size_bytes"], kept["age_ms"]) == (50 << 30, 2 * 86_400_000)
+    assert [hold["name"] for hold in kept["holds"]] == ["billing", "early", "restored"]
+
+
 def test_running_clients_keep_their_files(local):
     local.running("--tls --client shop:append,read")
     local.must("cp -r t/client-shop shop && mkfifo lines")

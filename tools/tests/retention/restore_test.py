@@ -92,7 +92,9 @@ def age(cluster):
     time.sleep(2.5)
     check(cluster.texts() == ["old"], "the age limit does not empty the backup", cluster)
     check(advice == ["holdfast", "retention", "release", "restored"], f"the advice: {said}")
-    cluster.run(*advice[1:])
+    cluster.run(*advice[1:], code=2)
+    check(cluster.retention()["held_by"] == "restored", "the release asks first", cluster)
+    cluster.run(*advice[1:], "--yes")
     wait_until(lambda: cluster.retention()["bytes"] == 0, "the limit applies", cluster)
 
 
