@@ -19,6 +19,7 @@
 #include "protocol/text/terminal_text.h"
 #include "protocol/text/units.h"
 
+#include "real/cli/setup/files.h"
 #include "real/cli/setup/names.h"
 #include "real/cli/setup/pending.h"
 #include "real/cli/times.h"
@@ -289,6 +290,16 @@ std::string text_of(const Survey& found, const std::string& cluster, const LastS
   return text + '\n' + tables_of(found) + links_of(found) + (notes.empty() ? "" : "\n") + notes;
 }
 
+// A cluster can be founded without `holdfast apply`.  The folder must learn of that, or a later
+// `apply` would found a second log on machines that have lost everything.
+void note_founding(const std::filesystem::path& folder) {
+  const FolderLock lock(folder, FolderLock::kTry);
+  auto pending = Pending::read(folder);
+  if (lock.is_busy() || !pending) return;
+  pending->first_start = false;
+  if (const auto written = pending->write(folder); !written) warn(written.error().text);
+}
+
 // The members cannot tell that a command was broken off, but the cluster's folder can.
 void warn_of_unfinished_work(const real::Config& config, const Survey& found) {
   std::error_code ignored;
@@ -296,12 +307,17 @@ void warn_of_unfinished_work(const real::Config& config, const Survey& found) {
       std::filesystem::absolute(config.file, ignored).parent_path() / "..", ignored);
   if (!std::filesystem::exists(folder / Pending::kFile, ignored)) return;
   const Pending pending = Pending::read(folder).value_or(Pending());
+  const auto votes = [](const Row& row) {
+    return row.status && row.status->status == Status::kVoting;
+  };
   if (!pending.restore.empty()) {
     warn("a restore is under way; before anything else, finish it with `holdfast restore " +
          for_shell(folder) + "`");
+  } else if (pending.first_start && std::ranges::any_of(found.rows, votes)) {
+    note_founding(folder);
   } else if (pending.first_start && found.health_summary.level == Level::kStopped) {
     warn("the first start is unfinished; finish it with `holdfast apply " + for_shell(folder) +
-         "`");
+         "`, unless the cluster has run before: then restore a backup");
   }
 }
 

@@ -178,6 +178,18 @@ class Installation {
                     directory_));
   }
 
+  // A file that was edited in its place does not show which directory the member had before.
+  StepResult check_no_other_process() const {
+    if (report_.is_running || report_.cluster != 0 || !ask_process(config_) ||
+        is_directory_in_use(directory_))
+      return {};
+    return foreign_error(
+        fmt::format("a member answers at {}, but does not keep its data in {}; correct "
+                    "member.data_directory, or stop the member and move the data",
+                    config_.self->reached.client_address.text(),
+                    directory_));
+  }
+
   // Checks what `holdfastd --check` does.
   StepResult check_start() const {
     if (auto on_disk = from_store(real::check_on_disk(config_)); !on_disk) return on_disk;
@@ -194,6 +206,7 @@ class Installation {
   StepResult check_install() const {
     if (report_.is_swapping) return foreign_error(real::unfinished_swap(directory_).text);
     if (auto same = check_same_directory(); !same) return same;
+    if (auto alone = check_no_other_process(); !alone) return alone;
     if (auto starts = check_start(); !starts) return starts;
     if (!installed_ || installed_->cluster == config_.cluster) return {};
     return foreign_error(fmt::format(

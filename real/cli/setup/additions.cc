@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <optional>
+#include <ranges>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -185,6 +187,20 @@ std::string summary_of_machine(const ClusterFolder& folder,
       for_shell(folder.path));
 }
 
+// Roles go by the name, so a new key would get those of an earlier one, and the other way round.
+std::string problem_of_used_name(const std::string& client, const ClusterFolder& folder) {
+  const std::string name = name_in(client);
+  std::set<std::string> has;
+  for (const auto& [role, names] : folder.access.value_or(Access()).roles)
+    if (names.contains(name)) has.insert(role);
+  if (has.empty() || has == std::set(std::from_range, roles_in(client))) return "";
+  return fmt::format(
+      "the name {0} has the roles {1} already, and all keys of a name share their roles; choose "
+      "another name, or revoke its old key and take the roles away with `holdfast roles set`",
+      name,
+      fmt::join(has, ", "));
+}
+
 std::string problem_of_new_client(const std::string& client, const ClusterFolder& folder) {
   const real::Config& model = folder.model().config;
   if (std::string problem = problem_of_client_name(client); !problem.empty()) return problem;
@@ -260,6 +276,9 @@ SetupResult<std::string> write_new_client(ClusterFolder& folder,
                     for_shell(folder.path),
                     own.filename().string()));
   }
+  if (const std::string problem = known ? "" : problem_of_used_name(client, folder);
+      !problem.empty())
+    return refusal(problem);
   ConfigText text(model);
   for (const char* const table : {"member", "roles", "store", "log", "tunables"})
     text.replace_tables(table, "");

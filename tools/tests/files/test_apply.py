@@ -42,6 +42,28 @@ def test_founding(site):
     site.has_all()
 
 
+def test_status_tells_the_folder_of_a_founding_by_other_means(site):
+    site.write()
+    site.must("cp t/pending.toml kept")
+    site.apply()
+    site.must("cp kept t/pending.toml && grep -q first_start t/pending.toml")
+    site.must(f"holdfast status {WAIT} && test ! -e t/pending.toml")
+
+
+def test_another_directory_in_the_file_of_a_running_member_is_refused(site):
+    site.running()
+    site.must("sed -i '/data_directory/s/t-2/typo-2/' t/member2/t-2.toml")
+    site.fails(APPLY, 4, "does not keep its data in")
+    site.must("test ! -e typo-2")
+
+
+def test_a_new_client_does_not_inherit_roles(site):
+    site.running(ONE_FILE)
+    site.must("holdfast new-client t audit:read,truncate && rm -r t/client-audit")
+    site.fails("holdfast new-client t audit:read", 6, "has the roles read, truncate already")
+    site.must("test ! -e t/client-audit && holdfast new-client t audit:truncate,read")
+
+
 @pytest.mark.parametrize("words", ["member1 has started", "member3 has started", "member1 votes"])
 def test_founding_that_is_killed(site, words):
     site.write()
