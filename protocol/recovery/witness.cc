@@ -17,6 +17,8 @@ constexpr std::int64_t kQuestions = 8;
 // this request id was prompted by another recall, and prompts no further one.  Otherwise two
 // members whose requests overtake their replies would ask each other forever.
 constexpr RequestId kInReturn{1};
+// A log soon grows by this many positions.
+constexpr std::uint64_t kShortTail = 256;
 
 }  // namespace
 
@@ -111,6 +113,14 @@ bool Witness::hear(const Envelope& envelope) {
   }
   if (const auto* notice = std::get_if<WatermarkNotice>(&envelope.body)) {
     if (!is_checked(envelope)) ask_for_boot(envelope.sender);
+    // A deposed coordinator may have a long tail that was never chosen.  Its later votes do not
+    // raise its watermark, so announce() would not repeat a notice that was lost.  Only the member
+    // with the higher end answers, so two members never answer each other.
+    const Position reached = std::max(notice->watermark.end, w_.peers.chosen().upto);
+    if (w_.replica.watermark() && announced_.end > reached + kShortTail) {
+      const auto is_sender = [&](NodeId id) { return id == envelope.sender; };
+      w_.peers.broadcast(RequestId{}, WatermarkNotice{announced_}, is_sender);
+    }
     // The notice of what the sender has on disk is ignored until this member has accepted the
     // sender's process as the current one (is_marked()).  A second process on a copied directory
     // could otherwise make the original look old.
