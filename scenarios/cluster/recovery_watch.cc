@@ -48,6 +48,16 @@ Duration slowest_job(const sim::DiskOptions& disk) {
          (std::int64_t{1} << disk.commit.tail_doublings_max);
 }
 
+// Returns true if a link loses many frames by chance.  That includes a queue which is full of late
+// duplicates, even if the members send only heartbeats.
+bool is_lossy(const sim::NetworkOptions& network, const ClusterOptions& o) {
+  const std::int64_t heartbeats =
+      network.duplicate_delay_max.ns() / 2 / std::max<std::int64_t>(o.chosen_interval.ns(), 1);
+  return network.loss_ppm + network.corrupt_ppm > kHarmedPpmMax ||
+         (o.clients.on == 0 &&
+          heartbeats * network.duplicate_ppm / 1'000'000 >= network.queue_frames);
+}
+
 // A frame or a call that was lost just before the change is repeated after the longest pause.
 Duration longest_retry(const ClusterOptions& o, Duration trip) {
   const Duration retry = o.resend_max + o.backoff * 2 + trip * 4;
@@ -239,7 +249,7 @@ void RecoveryWatch::look() {
   next_look_ = now + kSurveyInterval;
   const sim::NetworkOptions& network = world.options().network;
   bool is_hindered = context_.excuse.is_given() || !context_.has_default_profile() ||
-                     (has_noise() && network.loss_ppm + network.corrupt_ppm > kHarmedPpmMax);
+                     (has_noise() && is_lossy(network, context_.options));
   const sim::NodeSet degraded = context_.faults.degraded(now);
   for (const NodeId id : context_.machines.members()) {
     // A machine that is slow rather than gone holds up all others while it leads.  So may one with
