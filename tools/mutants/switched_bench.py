@@ -62,6 +62,9 @@ class SwitchedBench(Bench):
         self._held: set[str] = set()
         self._built: set[str] = set()  # the targets that are up to date, and hold only switches
         for mutant in written:
+            # The judges do not see a switch in a header, so they would object within one release.
+            if mutant.is_incompatibility and any(path.endswith(".h") for path in mutant.files):
+                continue
             try:
                 if self.switches.add(self._numbers[mutant.path], self._changed(mutant)):
                     self._held.add(mutant.path)
