@@ -48,14 +48,20 @@ Duration slowest_job(const sim::DiskOptions& disk) {
          (std::int64_t{1} << disk.commit.tail_doublings_max);
 }
 
-// Returns true if a link loses many frames by chance.  That includes a queue which is full of late
-// duplicates, even if the members send only heartbeats.
+// Returns true if a link loses many frames by chance.  It also drops those that find its queue full
+// of late duplicates.  Erlang's loss formula gives that share, if the members send only heartbeats.
 bool is_lossy(const sim::NetworkOptions& network, const ClusterOptions& o) {
-  const std::int64_t heartbeats =
-      network.duplicate_delay_max.ns() / 2 / std::max<std::int64_t>(o.chosen_interval.ns(), 1);
-  return network.loss_ppm + network.corrupt_ppm > kHarmedPpmMax ||
-         (o.clients.on == 0 &&
-          heartbeats * network.duplicate_ppm / 1'000'000 >= network.queue_frames);
+  if (network.loss_ppm + network.corrupt_ppm > kHarmedPpmMax) return true;
+  if (o.clients.on != 0) return false;
+  const std::int64_t queued_ppm = network.duplicate_delay_max.ns() / 2 /
+                                  std::max<std::int64_t>(o.chosen_interval.ns(), 1) *
+                                  network.duplicate_ppm;
+  std::int64_t dropped_ppm = 1'000'000;
+  for (std::int64_t size = 1; size <= network.queue_frames && dropped_ppm > kHarmedPpmMax; ++size) {
+    const std::int64_t excess_ppm = queued_ppm * dropped_ppm / 1'000'000;
+    dropped_ppm = excess_ppm * 1'000'000 / (size * 1'000'000 + excess_ppm);
+  }
+  return dropped_ppm > kHarmedPpmMax;
 }
 
 // A frame or a call that was lost just before the change is repeated after the longest pause.
