@@ -178,9 +178,10 @@ class Installation {
                     directory_));
   }
 
-  // A file that was edited in its place does not show which directory the member had before.
+  // On loopback a file is edited in its place, so it does not show the member's earlier directory.
+  // Elsewhere the address may still belong to the machine that this one is to replace.
   StepResult check_no_other_process() const {
-    if (report_.is_running || report_.cluster != 0 || !ask_process(config_) ||
+    if (!is_local() || report_.is_running || report_.cluster != 0 || !ask_process(config_) ||
         is_directory_in_use(directory_))
       return {};
     return foreign_error(
