@@ -1,8 +1,3 @@
-# Runs spend their time below these folders, which compile a quarter faster so.
-if(NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
-  add_compile_options(-O1)
-endif()
-
 # Innermost first.
 add_subdirectory(base)
 add_subdirectory(picture)
