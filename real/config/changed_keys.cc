@@ -51,6 +51,19 @@ std::string without_pem_texts(const std::string& text) {
   return out.str();
 }
 
+std::string part_for_clients(const std::string& text) {
+  const toml::table root = parse_toml(text, "").value_or(toml::table());
+  toml::table cluster;
+  for (const char* const key : {"id", "name", "log", "preference", "seeds"})
+    if (const toml::node* const value = root["cluster"][key].node()) cluster.insert(key, *value);
+  toml::table part{{"cluster", std::move(cluster)}};
+  if (const auto mode = root["tls"]["mode"].value_or(std::string("off")); mode != "off")
+    part.insert("tls", toml::table{{"mode", mode}});
+  std::ostringstream out;
+  out << toml::toml_formatter(part, toml::format_flags::allow_unicode_strings) << "\n\n";
+  return out.str();
+}
+
 std::vector<std::string> toml_lines(std::string_view text) {
   std::vector<std::string> lines;
   while (!text.empty()) {

@@ -22,6 +22,10 @@ bool is_reloaded(const std::string& key);
 // Returns a configuration that means the same, except that it holds no PEM text of [tls].
 std::string without_pem_texts(const std::string& text);
 
+// Returns the part of a machine's configuration that a client needs besides the members and its
+// certificates.  All else stays behind, also the comments, because it may hold secrets.
+std::string part_for_clients(const std::string& text);
+
 // Returns the lines of a TOML text.  A string of several lines stays within one element.
 std::vector<std::string> toml_lines(std::string_view text);
 

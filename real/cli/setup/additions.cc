@@ -11,6 +11,7 @@
 #include <fmt/ranges.h>
 
 #include "real/cli/setup/names.h"
+#include "real/config/changed_keys.h"
 
 namespace holdfast::tools {
 namespace {
@@ -279,11 +280,7 @@ SetupResult<std::string> write_new_client(ClusterFolder& folder,
   if (const std::string problem = known ? "" : problem_of_used_name(client, folder);
       !problem.empty())
     return refusal(problem);
-  ConfigText text(model);
-  for (const char* const table : {"member", "roles", "store", "log", "tunables"})
-    text.replace_tables(table, "");
-  text.set("cluster", "earlier_ids", "");
-  if (!model.tls) text.replace_tables("tls", "");
+  ConfigText text(model, real::part_for_clients(model.text));
   const auto files = files_of({model.cluster_name + "-client", name, ""}, text, folder, form);
   if (!files) return tl::unexpected(files.error());
   for (const std::string& role : model.tls ? roles_in(client) : std::vector<std::string>())

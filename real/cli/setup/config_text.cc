@@ -77,9 +77,9 @@ SetupResult<std::vector<real::Config::Member>> members_in(
   return members;
 }
 
-ConfigText::ConfigText(const real::Config& config)
+ConfigText::ConfigText(const real::Config& config, std::string_view text)
     : config_(config),
-      lines_(real::toml_lines(config.text)) {}
+      lines_(real::toml_lines(text)) {}
 
 ConfigText::Line ConfigText::header_of(std::string_view table) {
   return std::ranges::find_if(lines_, [&](const std::string& line) {

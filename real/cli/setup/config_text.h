@@ -29,7 +29,10 @@ SetupResult<std::vector<real::Config::Member>> members_in(
 class ConfigText {
  public:
   // `config` must outlive this object.
-  explicit ConfigText(const real::Config& config);
+  explicit ConfigText(const real::Config& config) : ConfigText(config, config.text) {}
+
+  // Begins with `text`, a part of that configuration.
+  ConfigText(const real::Config& config, std::string_view text);
 
   bool has(std::string_view table, std::string_view key) {
     return line_of(table, key) != lines_.end();
