@@ -297,7 +297,10 @@ void note_founding(const std::filesystem::path& folder) {
   auto pending = Pending::read(folder);
   if (lock.is_busy() || !pending) return;
   pending->first_start = false;
-  if (const auto written = pending->write(folder); !written) warn(written.error().text);
+  if (const auto written = pending->write(folder); !written) {
+    warn(written.error().text + "; repeat this command as the folder's owner, or a later " +
+         "`holdfast apply` may take the cluster for a new one");
+  }
 }
 
 // The members cannot tell that a command was broken off, but the cluster's folder can.

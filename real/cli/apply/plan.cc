@@ -108,6 +108,19 @@ class Planner {
            (changes("tls.authority") || changes("tls.client_authority")) && options_.only.empty();
   }
 
+  // Returns a role that was edited in the machine's file, although only the log can change it.
+  std::optional<std::string> edited_role(const Holder& holder) const {
+    if (!folder_.has_log_roles() || !holder.config.roles) return std::nullopt;
+    const MachineReport& report = sightings_.at(holder.name).report;
+    RoleTable in_log = folder_.access->roles;
+    for (const auto& [role, names] : holder.config.roles->table()) {
+      if (!report.file.empty() && names != in_log[role] &&
+          std::ranges::contains(report.changed_keys, "roles." + role))
+        return role;
+    }
+    return std::nullopt;
+  }
+
   std::string contradiction_of(const Holder& holder) const {
     if (!sightings_.contains(holder.name))
       return founds(holder) ? "the first start needs all members, also " + holder.name : "";
@@ -124,6 +137,13 @@ class Planner {
           "folder or, to replace the machines' authorities, name the machines after {1}",
           holder.name,
           path_);
+    }
+    if (const auto role = edited_role(holder)) {
+      return fmt::format(
+          "the file of {0} changes roles.{1}, but the roles are kept in the log; use `holdfast "
+          "roles set {1}`, and delete [roles] from the members' files",
+          holder.name,
+          *role);
     }
     const real::Config::Member& own = holder.config.self->reached;
     for (const real::Config::Member& listed : folder_.members()) {

@@ -387,12 +387,13 @@ class RestorePlanner {
       say("The cluster's roles are unknown, so at first only the administrator gets in.");
   }
 
-  // Also prints the result, if it limits the log.
+  // Also prints the result, if the backup or the cluster has a limit.
   std::optional<Retention> choose_retention() const {
     std::optional<Retention> kept = head_.retention;
     const bool knows_present = folder_.access && is_same_log();
     if (kept && knows_present) kept = most_lenient(*kept, folder_.retention);
-    if (kept && kept->has_limit()) {
+    if (kept &&
+        (head_.retention->has_limit() || (knows_present && folder_.retention.has_limit()))) {
       say(fmt::format("The restored log has {}.{}",
                       stored_retention_text(kept),
                       knows_present ? "" : " Limits and holds from after the backup are lost."));

@@ -64,6 +64,23 @@ def test_a_new_client_does_not_inherit_roles(site):
     site.must("test ! -e t/client-audit && holdfast new-client t audit:truncate,read")
 
 
+def test_a_new_client_gets_no_secret_of_a_member(site):
+    site.write(ONE_FILE)
+    site.must("for f in t/member?/*.toml; do sed -i '1i settings.first = \"secret\"' $f; "
+              "sed -i '/^name = /a # a secret' $f; done")
+    site.apply()
+    site.must("holdfast new-client t audit:read && ! grep -r secret t/client-audit")
+    site.must(f"holdfast read --config t/client-audit {WAIT}")
+
+
+def test_an_edit_of_the_roles_is_refused(site):
+    site.running(ONE_FILE)
+    site.must("sed -i 's/^append = .*/append = []/' t/member?/*.toml")
+    site.fails(APPLY, 6, "use `holdfast roles set append`")
+    site.must(f"holdfast roles set append --nobody {WAIT}")
+    site.apply()
+
+
 @pytest.mark.parametrize("words", ["member1 has started", "member3 has started", "member1 votes"])
 def test_founding_that_is_killed(site, words):
     site.write()
