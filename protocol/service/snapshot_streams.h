@@ -12,9 +12,11 @@
 #include <algorithm>
 #include <bit>
 #include <concepts>
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <ranges>
+#include <stdexcept>
 #include <string>
 #include <string_view>
 #include <tuple>
@@ -121,7 +123,7 @@ class Source {
   virtual ~Source() = default;
 
   // Replaces each of `values` by the next value that save() wrote.  Throws std::runtime_error if
-  // the snapshot has no such value.
+  // the snapshot has no such value, or a number does not fit.
   template <typename... Values>
   void read(Values&... values) {
     (read_one(values), ...);
@@ -146,9 +148,9 @@ class Source {
     if constexpr (requires { value.restore(*this); }) {
       value.restore(*this);
     } else if constexpr (std::integral<T> || std::is_enum_v<T>) {
-      value = static_cast<T>(read_number());
+      value = static_cast<T>(read_bits(8 * sizeof(T)));
     } else if constexpr (std::floating_point<T>) {
-      value = std::bit_cast<T>(static_cast<internal::BitsOf<T>>(read_number()));
+      value = std::bit_cast<T>(static_cast<internal::BitsOf<T>>(read_bits(8 * sizeof(T))));
     } else if constexpr (std::same_as<T, std::string>) {
       value = read_text();
     } else if constexpr (internal::IsOptional<T>) {
@@ -163,6 +165,14 @@ class Source {
     } else {
       static_assert(sizeof(T) == 0, "give this type `void restore(holdfast::Source&)`");
     }
+  }
+
+  // The snapshot does not say whether a number had a sign, so either reading of it may fit.
+  std::uint64_t read_bits(std::size_t bits) {
+    const std::uint64_t number = read_number();
+    if (bits >= 64 || number >> bits == 0 || ~number >> (bits - 1) == 0) return number;
+    throw std::runtime_error("it reads the number " + std::to_string(number) + " into a field of " +
+                             std::to_string(bits) + " bits; use the type that save() has written");
   }
 
   template <typename T>

@@ -138,6 +138,22 @@ RC_GTEST_PROP(SnapshotStreams, ReadAnyBytesOrThrow, (std::vector<std::string> pi
   }
 }
 
+template <typename Field>
+Field restored_as(const auto& saved) {
+  Spool spool = spool_of(64, saved);
+  Field field{};
+  SpoolSource(spool).read(field);
+  return field;
+}
+
+TEST(SnapshotStreams, RefuseANumberThatDoesNotFit) {
+  EXPECT_EQ(restored_as<std::int8_t>(-128), -128);
+  EXPECT_EQ(restored_as<std::uint8_t>(255), 255);
+  EXPECT_THROW(restored_as<std::int8_t>(-129), std::runtime_error);
+  EXPECT_THROW(restored_as<std::uint32_t>(std::uint64_t{1} << 32), std::runtime_error);
+  EXPECT_THROW(restored_as<float>(1.5), std::runtime_error);
+}
+
 TEST(SnapshotStreams, DoNotDependOnTheOrderOfAHashTable) {
   std::unordered_map<int, int> table;  // lint: allow(unordered) this is what is tested
   for (int i = 0; i < 100; ++i)
