@@ -39,6 +39,8 @@ class Needs(enum.Enum):
     """What a call needs from a machine."""
 
     OWN_STATE = enum.auto()
+    # Any machine will do that is in touch with the coordinator.
+    NEWS = enum.auto()
     COORDINATOR = enum.auto()
     # The machine must confirm with a quorum that it is current.
     QUORUM = enum.auto()

@@ -102,7 +102,7 @@ class Calls:
         """
         require_number("start", start)
         yield from self._reach(outage_timeout)
-        call = self._call(Needs.COORDINATOR, "outage_timeout", outage_timeout)
+        call = self._call(Needs.NEWS, "outage_timeout", outage_timeout)
         return Source(call, _reads.changes(call, start))
 
     def read(self, start: int | None = None, end: int | None = None, *, since_ms: int | None = None,
@@ -133,12 +133,12 @@ class Calls:
         """
         fields = start_of(start, since_ms, accept_gap)
         if start is None and since_ms is None:
-            call = self._first_call(Needs.COORDINATOR, outage_timeout)
+            call = self._first_call(Needs.NEWS, outage_timeout)
             done = yield from _repeat(call, request_of("CatchUp", {}))
             fields["from"] = done.upto + 1 if done.HasField("upto") else 0
         else:
             yield from self._reach(outage_timeout)
-        call = self._call(Needs.COORDINATOR, "outage_timeout", outage_timeout)
+        call = self._call(Needs.NEWS, "outage_timeout", outage_timeout)
         return Source(call, _reads.entries(call, "Tail", request_of("Tail", fields)))
 
     def set_hold(self, name: str, start: int, *, timeout: float = 10.0) -> Steps[None]:

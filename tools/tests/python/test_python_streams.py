@@ -152,3 +152,17 @@ def test_a_dump_passes_over_a_member_that_serves_two_others(machines):
         assert "other consumers are reading dumps" in named.stderr
         assert len(machines.client().dump(timeout=5).events) == 8
         assert len(machines.call(*command).stdout) > 8 * 900_000
+
+
+def test_a_consumer_passes_over_a_member_at_which_too_many_wait(machines):
+    machines.found_kv()
+    client = machines.client()
+    start = client.submit(b"put a 1", timeout=PATIENCE).position + 1
+    request = holdfast._messages.request_of("Changes", {"from": start}).SerializeToString()
+    full = machines.coordinator()
+    with grpc.insecure_channel(machines.address(full, "grpc_address")) as channel:
+        waiting = [channel.unary_stream("/holdfast.v1.Log/Changes")(request) for _ in range(1030)]
+        wait_until(lambda: any(each.done() for each in waiting), "a consumer is refused", machines)
+        with holdfast.Client([machines.address(full, "grpc_address")]) as consumer:
+            changes = consumer.changes(start, outage_timeout=3)
+            assert changes.poll(5) is None
