@@ -53,9 +53,12 @@ Duration slowest_job(const sim::DiskOptions& disk) {
 bool is_lossy(const sim::NetworkOptions& network, const ClusterOptions& o) {
   if (network.loss_ppm + network.corrupt_ppm > kHarmedPpmMax) return true;
   if (o.clients.on != 0) return false;
-  const std::int64_t queued_ppm = network.duplicate_delay_max.ns() / 2 /
-                                  std::max<std::int64_t>(o.chosen_interval.ns(), 1) *
-                                  network.duplicate_ppm;
+  // The limit keeps the products below from overflowing.
+  const std::int64_t queued_ppm =
+      std::min<std::int64_t>(
+          network.duplicate_delay_max.ns() / 2 / std::max<std::int64_t>(o.chosen_interval.ns(), 1),
+          1'000'000) *
+      network.duplicate_ppm;
   std::int64_t dropped_ppm = 1'000'000;
   for (std::int64_t size = 1; size <= network.queue_frames && dropped_ppm > kHarmedPpmMax; ++size) {
     const std::int64_t excess_ppm = queued_ppm * dropped_ppm / 1'000'000;
