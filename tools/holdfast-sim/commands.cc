@@ -106,7 +106,7 @@ void add_judge(CommandLine& line, JudgeCommand& command) {
   judge.add_option("--notes",
                    command.notes,
                    "a file with the results that clients saw and the faults injected into members "
-                   "(docs/test/simulator.md)");
+                   "(docs/internals/simulation.md)");
   judge.add_option("--members", command.members, "number of members")
       ->check(CLI::Range(1, 63))
       ->capture_default_str();
