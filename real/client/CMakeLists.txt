@@ -10,8 +10,8 @@ set_source_files_properties(config_reader.cc PROPERTIES COMPILE_DEFINITIONS TOML
 
 # What a program needs that calls a cluster.
 holdfast_layer(real_client
-  HEADERS append_stream.h client.h client_socket.h cluster_config.h retry.h session.h
-  SOURCES append_stream.cc client.cc client_socket.cc cluster_config.cc config_reader.cc config_reader.h retry.cc session.cc toml.h
+  HEADERS append_stream.h client.h client_socket.h cluster_config.h retry.h
+  SOURCES append_stream.cc client.cc client_socket.cc cluster_config.cc config_reader.cc config_reader.h retry.cc toml.h
   DEPS model protocol_client real_wire)
 target_link_libraries(holdfast_real_client PRIVATE $<BUILD_INTERFACE:holdfast_toml>)
 

@@ -15,7 +15,7 @@
 
 #include "protocol/client/cluster_client.h"
 
-#include "real/client/session.h"
+#include "real/client/client_socket.h"
 #include "real/wire/tls.h"
 
 namespace holdfast::real {
