@@ -554,8 +554,7 @@ tl::expected<ReplayReport, std::string> replay_recording(const std::string& file
   ReplayReport report{.version = head.version(),
                       .core = head.core(),
                       .config_file = head.config_file(),
-                      .member = config->self->id,
-                      .started = head.started()};
+                      .member = config->self->id};
   auto done = Replay(*reader, head, *config, options, std::move(report)).run();
   if (!done) return tl::unexpected(file + ": " + done.error());
   return done;

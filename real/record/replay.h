@@ -27,8 +27,6 @@ struct ReplayReport {
   std::string core;
   std::string config_file;
   NodeId member;
-  // When the recording began, in Unix seconds.
-  std::uint64_t started = 0;
 
   // The number of inputs of each kind, followed by the totals of steps, trace events, sent frames
   // and store writes.
