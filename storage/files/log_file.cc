@@ -424,10 +424,4 @@ std::string Manifest::as_edit() const {
   return edit;
 }
 
-std::optional<std::uint64_t> oldest_log_in_use(std::string_view manifest) {
-  Manifest in_use;
-  scan_log(manifest, [&in_use](std::string_view edit) { in_use.apply(edit); });
-  return in_use.oldest_log == 0 ? std::nullopt : std::optional(in_use.oldest_log);
-}
-
 }  // namespace holdfast::storage

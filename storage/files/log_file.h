@@ -185,8 +185,4 @@ struct Manifest {
   std::string as_edit() const;
 };
 
-// Returns the number of the oldest write-ahead log in use according to the intact part of a
-// MANIFEST, or nullopt if that part names none.
-std::optional<std::uint64_t> oldest_log_in_use(std::string_view manifest);
-
 }  // namespace holdfast::storage

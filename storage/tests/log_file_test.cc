@@ -113,7 +113,6 @@ TEST(Manifest, SaysWhichFilesAreInUse) {
     Manifest in_use;
     scan_log(bytes, [&](std::string_view edit) { in_use.apply(edit); });
     EXPECT_TRUE(files.contains(numbered_file("d", in_use.oldest_log, ".log"))) << in_use.oldest_log;
-    EXPECT_EQ(oldest_log_in_use(bytes), in_use.oldest_log);
     for (const auto& [number, size] : in_use.tables)
       EXPECT_EQ(files.at(numbered_file("d", number, ".ldb")).size(), size);
   }
