@@ -42,8 +42,6 @@ class Amount {
 
   void clear() { used_ = 0; }
 
-  void set_limit(std::uint64_t limit) { limit_ = limit; }
-
  private:
   std::uint64_t used_ = 0;
   std::uint64_t limit_;

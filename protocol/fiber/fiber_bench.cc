@@ -7,7 +7,6 @@
 
 #include "protocol/env/clock.h"
 
-#include "protocol/fiber/channel.h"
 #include "protocol/fiber/event.h"
 #include "protocol/fiber/scheduler.h"
 #include "protocol/fiber/stack_pool.h"
@@ -86,28 +85,6 @@ void spawn_run_finish(benchmark::State& state) {
 }
 
 BENCHMARK(spawn_run_finish);
-
-// Two fibers hand one item back and forth.
-void channel_round_trip(benchmark::State& state) {
-  BenchClock clock;
-  Scheduler scheduler(clock);
-  Channel<int> there(scheduler, 1);
-  Channel<int> back(scheduler, 1);
-  scheduler.spawn([&] {
-    for (;;)
-      back.push(there.pop());
-  });
-  scheduler.spawn([&] {
-    for (auto _ : state) {
-      there.push(1);
-      benchmark::DoNotOptimize(back.pop());
-    }
-  });
-  scheduler.run();
-  scheduler.shut_down();
-}
-
-BENCHMARK(channel_round_trip);
 
 // Imitates a request that is answered in time: one timer is armed and disarmed, while range(0)
 // other timers are pending.

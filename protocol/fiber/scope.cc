@@ -38,12 +38,6 @@ void Scope::join() {
   }
 }
 
-void Scope::cancel_and_join() {
-  for (Fiber& child : children_)
-    child.cancel();
-  join();
-}
-
 // Finished children are dropped, because a scope may live as long as its node and spawn any number
 // of short-lived fibers.
 void Scope::forget_done() {

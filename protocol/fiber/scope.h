@@ -11,7 +11,7 @@ namespace holdfast {
 // Structured concurrency for fibers: the child fibers spawned in a Scope end before the Scope does.
 //
 // The destructor requires that all children are done.  Since a destructor must not wait, call
-// join() or cancel_and_join() first.
+// join() first.
 //
 // If an exception (Cancelled or any other) unwinds the function that owns the Scope, the destructor
 // only cancels the children.  They unwind later, in Scheduler::run() or Scheduler::shut_down().  By
@@ -31,10 +31,6 @@ class Scope {
   // Waits until all children are done, including those spawned during the wait.  Call only from a
   // fiber.
   void join();
-
-  // Cancels the children in the order of their creation, then waits for them.  Must not be called
-  // from a child.
-  void cancel_and_join();
 
  private:
   void forget_done();

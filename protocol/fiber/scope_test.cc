@@ -61,30 +61,6 @@ TEST_F(ScopeTest, JoinWaitsForChildrenOfChildrenToo) {
   EXPECT_THAT(said_, ElementsAre("joined"));
 }
 
-TEST_F(ScopeTest, CancelAndJoinEndsAllChildrenInOrder) {
-  Event event(scheduler_);
-  scheduler_.spawn([&] {
-    Scope scope(scheduler_);
-    for (const char* name : {"a", "b"}) {
-      scope.spawn([&, name] {
-        try {
-          event.wait();
-        } catch (const Cancelled&) {
-          said_.push_back(name);
-          throw;
-        }
-      });
-    }
-    scheduler_.yield();
-    scope.spawn([this] { said_.push_back("never runs"); });
-    scope.cancel_and_join();
-    said_.push_back("joined");
-  });
-  scheduler_.run();
-  EXPECT_THAT(said_, ElementsAre("a", "b", "joined"));
-  EXPECT_EQ(scheduler_.fibers(), 0u);
-}
-
 TEST_F(ScopeTest, ACancelledOwnerCancelsItsChildren) {
   Fiber child;
   Fiber owner = scheduler_.spawn([&] {
