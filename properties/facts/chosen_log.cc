@@ -172,11 +172,6 @@ const Tally* ChosenLog::votes(Position p,
   return it == slot->more.end() ? nullptr : &*it;
 }
 
-bool ChosenLog::touched(Position p) const {
-  const ChosenSlot* slot = find(p);
-  return slot != nullptr && (slot->inherited || !slot->first.voters.empty());
-}
-
 void ChosenLog::advance() {
   while (decided(frontier_))
     frontier_ = frontier_.next();

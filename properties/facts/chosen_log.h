@@ -144,9 +144,6 @@ class ChosenLog {
   // Returns the votes at `p` for this ballot, value digest and member list version, or null.
   const Tally* votes(Position p, Ballot ballot, std::uint64_t digest, std::uint64_t version) const;
 
-  // Returns true if any member has voted at `p`, or if `p` is inherited.
-  bool touched(Position p) const;
-
   // Returns the position below which chosen TRUNCATEs have removed everything.
   Position truncated() const { return truncated_; }
 

@@ -74,9 +74,6 @@ class Facts {
 
   void forget_below(Position p) { chosen_.forget_below(p); }
 
-  // Returns the member list with the highest version that any node has reported.
-  const Electorate& latest_list() const { return chosen_.lists().rbegin()->second; }
-
   // Returns the sequence number of the latest event.
   std::uint64_t seq() const { return seq_; }
 
