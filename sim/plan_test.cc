@@ -152,7 +152,9 @@ TEST(Options, DrawnOnesAreValidAndLeaveClassesOut) {
 TEST(Schedule, DrawsEveryKindAndOnlyValidFaults) {
   std::map<FaultKind, std::size_t> kinds;
   for (std::uint64_t seed = 1; seed <= 400; ++seed) {
-    const Plan plan = draw_plan(seed, seed % 2 == 0 ? Profile::kDefault : Profile::kBeyond);
+    Plan plan;
+    plan.world = draw_world_options(seed, seed % 2 == 0 ? Profile::kDefault : Profile::kBeyond);
+    plan.faults = draw_faults(plan.world);
     EXPECT_LT(plan.faults.size(), 3'000u);
     for (const Fault& fault : plan.faults) {
       ASSERT_EQ(validate(fault, static_cast<int>(plan.world.nodes)), "") << fault;

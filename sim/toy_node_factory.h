@@ -121,21 +121,19 @@ class ToyObserver final : public Observer {
 
   std::vector<SeenFrame> frames;
   std::vector<SeenFault> faults;
-  std::vector<LifeNote> lives;
   std::vector<EventKind> events;
-  NodeSet healed;
 
   void on_event(const TraceEvent& event) override { events.push_back(event.kind); }
 
   void on_point(NodeId, Point) override {}
 
-  void on_life(const LifeNote& note) override { lives.push_back(note); }
+  void on_life(const LifeNote&) override {}
 
   void on_fault(const FaultNote& note) override {
     faults.push_back({note.at, note.moment, note.fault.kind, note.node});
   }
 
-  void on_heal(Instant, NodeSet core) override { healed = core; }
+  void on_heal(Instant, NodeSet) override {}
 
   bool wants_frames() const override { return frames_wanted; }
 

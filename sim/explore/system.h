@@ -118,8 +118,6 @@ class System {
 
   const Budget& budget() const { return budget_; }
 
-  Links links() const { return bounds_.links; }
-
  private:
   // A step that can be applied to a node's process.
   using StepFunction = std::function<Effects(NodeProcess&)>;

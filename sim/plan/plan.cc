@@ -6,7 +6,6 @@
 #include "protocol/env/check.h"
 
 #include "sim/plan/knobs.h"
-#include "sim/plan/schedule.h"
 #include "sim/plan/text.h"
 
 namespace holdfast::sim {
@@ -158,13 +157,6 @@ tl::expected<Plan, std::string> PlanParser::finish() {
 }
 
 }  // namespace
-
-Plan draw_plan(std::uint64_t seed, Profile profile) {
-  Plan plan;
-  plan.world = draw_world_options(seed, profile);
-  plan.faults = draw_faults(plan.world);
-  return plan;
-}
 
 std::string save_plan(const Plan& plan) {
   std::string text(kHeader);

@@ -40,9 +40,6 @@ struct Plan {
   bool operator==(const Plan&) const = default;
 };
 
-// Generates the plan for a seed: first random options, then random faults based on them.
-Plan draw_plan(std::uint64_t seed, Profile profile);
-
 std::string save_plan(const Plan& plan);
 
 // Parses a plan file.  An error message names the line and the field, and says how to fix them.
