@@ -1,6 +1,7 @@
 # A member's records in LevelDB or in memory, and the programs' ways to inspect and rescue them.
 holdfast_layer(storage
-  HEADERS damage_note.h database.h durable_store.h file_scrub.h file_watch.h inspect.h key_format.h learned_mark.h
+  HEADERS damage_note.h database.h durable_store.h file_scrub.h file_watch.h inspect.h inspect_report.h
+          key_format.h learned_mark.h
     leveldb_store.h memory_store.h
     learned_state.h note_keeper.h old_records.h record_check.h record_cursor.h run_packer.h start_scan.h rescue.h restorer.h survivor.h
     checkpoint.h repair/crashed_state.h repair/held_database.h repair/table_repair.h

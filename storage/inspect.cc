@@ -5,6 +5,7 @@
 #include <cstring>
 #include <limits>
 #include <memory>
+#include <set>
 #include <utility>
 
 #include <fcntl.h>
@@ -41,12 +42,13 @@ Severity severity_of(StoreError::Kind kind) {
   HOLDFAST_UNREACHABLE("kind of store error");
 }
 
+// An empty `sink` asks only for the summary.
 class Inspector {
  public:
-  Inspector(leveldb::Env& files, const std::string& path, Detail detail)
+  Inspector(leveldb::Env& files, const std::string& path, const RecordSink& sink)
       : files_(files),
         path_(path),
-        detail_(detail) {
+        sink_(sink) {
     result_.directory = path;
   }
 
@@ -206,9 +208,14 @@ class Inspector {
       return;
     }
     check_table_ends();
-    RecordCursor cursor((*database)->db(), path_, codec_);
+    check_records((*database)->db());
+    if (sink_) pass_records((*database)->db());
+  }
+
+  void check_records(leveldb::DB& db) {
+    RecordCursor cursor(db, path_, codec_);
     while (true) {
-      const auto record = cursor.next({.has_payloads = detail_ == Detail::kRecords});
+      const auto record = cursor.next({.has_payloads = false});
       if (record == nullptr) break;
       record ? add(**record) : find(record.error());
     }
@@ -216,32 +223,46 @@ class Inspector {
     if (!result_.metadata || !may_have_summaries(*result_.metadata) ||
         result_.worst() != Severity::kNote)
       return;
-    const auto same = scan_from_summary({(*database)->db(), path_, codec_}, path_)
-                          .and_then([this](const Scanned& scanned) {
-                            return compare_scans(scanned, restorer_, path_);
-                          });
+    const auto same =
+        scan_from_summary({db, path_, codec_}, path_).and_then([this](const Scanned& scanned) {
+          return compare_scans(scanned, restorer_, path_);
+        });
     if (!same) find(same.error());
+  }
+
+  // This takes a second pass, because only the last records tell which earlier ones are learned.
+  void pass_records(leveldb::DB& db) {
+    std::set<std::string> known;
+    for (const Finding& finding : result_.findings)
+      known.insert(finding.text);
+    RecordCursor cursor(db, path_, codec_);
+    while (true) {
+      const auto record = cursor.next();
+      if (record == nullptr || (record && !pass(**record))) return;
+      if (!record && !known.contains(record.error().text)) find(record.error());
+    }
+  }
+
+  bool pass(StoredRecord& record) const {
+    for (Action& action : record.actions) {
+      if (record.is_run() && action.position < garbage_bound(result_.begin)) continue;
+      // A vote also counts as learned (known to be chosen) if a later record says that the votes
+      // below some higher position are learned.
+      action.learned = is_learned(action, {.alone = record.mark.alone}, restorer_.learned_below());
+      if (!sink_(result_, std::move(action))) return false;
+    }
+    return true;
   }
 
   void add(StoredRecord& record) {
     restorer_.add(record);
     result_.record_count += record.actions.size();
     if (record.is_run()) result_.in_runs += record.actions.size();
-    if (detail_ == Detail::kSummary) return;
-    for (Action& action : record.actions)
-      stored_.push_back({std::move(action), record.mark.alone, record.is_run()});
   }
 
   void summarize() {
     const Restored restored = restorer_.take(restorer_.metadata().value_or(Metadata()));
     if (restorer_.metadata()) result_.metadata = restored.metadata;
-    for (auto& [action, alone, is_in_run] : stored_) {
-      if (is_in_run && action.position < garbage_bound(restored.begin)) continue;
-      // A vote also counts as learned (known to be chosen) if a later record says that the votes
-      // below some higher position are learned.
-      action.learned = is_learned(action, {.alone = alone}, restorer_.learned_below());
-      result_.records.push_back(std::move(action));
-    }
     result_.begin = restored.begin;
     result_.end = restored.end;
     result_.unlearned = restored.unlearned.size();
@@ -255,21 +276,13 @@ class Inspector {
 
   leveldb::Env& files_;
   const std::string path_;
-  const Detail detail_;
+  const RecordSink& sink_;
   std::vector<std::string> names_;
   std::optional<std::string> noted_;
   Synced synced_;
   Manifest in_use_;
   Codec codec_;
   Restorer restorer_;
-
-  struct Stored {
-    Action action;
-    bool alone;
-    bool is_in_run;
-  };
-
-  std::vector<Stored> stored_;
   Inspection result_;
 };
 
@@ -306,7 +319,21 @@ Inspection inspect(leveldb::Env& files,
                    const std::string& path,
                    const LockProbe& locked,
                    Detail detail) {
-  return Inspector(files, path, detail).run(locked);
+  if (detail == Detail::kSummary) return inspect(files, path, locked, RecordSink());
+  std::vector<Action> records;
+  Inspection inspection = inspect(files, path, locked, [&](const Inspection&, Action record) {
+    records.push_back(std::move(record));
+    return true;
+  });
+  inspection.records = std::move(records);
+  return inspection;
+}
+
+Inspection inspect(leveldb::Env& files,
+                   const std::string& path,
+                   const LockProbe& locked,
+                   const RecordSink& sink) {
+  return Inspector(files, path, sink).run(locked);
 }
 
 int exit_code(const Inspection& inspection) {

@@ -75,13 +75,18 @@ Inspection inspect(leveldb::Env& files,
                    const LockProbe& locked,
                    Detail detail = Detail::kRecords);
 
+// Gets an intact record, and the inspection, which lacks only some findings yet.  Returns false if
+// it wants no further record.
+using RecordSink = std::function<bool(const Inspection& inspection, Action record)>;
+
+// Like inspect() with kRecords, but gives the records to `sink` instead of keeping them.
+Inspection inspect(leveldb::Env& files,
+                   const std::string& path,
+                   const LockProbe& locked,
+                   const RecordSink& sink);
+
 // Returns the exit code for the worst finding: 0 if the store is intact, 3 for kDamaged, 4 for
 // kForeign, 5 for kLocked and 10 for kUnreadable.
 int exit_code(const Inspection& inspection);
-
-std::string to_text(const Inspection& inspection, Detail detail);
-
-// Returns one JSON object, whose fields are listed in docs/internals/storage.md.
-std::string to_json(const Inspection& inspection, Detail detail);
 
 }  // namespace holdfast::storage

@@ -1,15 +1,16 @@
-// This file formats an Inspection as text and as JSON.
+#include "storage/inspect_report.h"
 
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
 
-#include "protocol/model/text.h"
+#include "protocol/env/check.h"
 
-#include "storage/inspect.h"
+#include "protocol/model/text.h"
 
 namespace holdfast::storage {
 
@@ -265,23 +266,18 @@ Json metadata_json(const Metadata& metadata) {
   return json;
 }
 
-}  // namespace
-
-std::string to_text(const Inspection& inspection, Detail detail) {
+std::string head_text(const Inspection& inspection) {
   std::string text = fmt::format("directory  {}\n", inspection.directory);
   if (inspection.metadata) text += metadata_text(*inspection.metadata);
-  text += range_text(inspection);
-  if (detail == Detail::kRecords) {
-    for (const Action& action : inspection.records)
-      text += record_text(known_as(inspection, action));
-  }
-  for (const Finding& finding : inspection.findings)
-    text += fmt::format("{:<10} {}\n", name_of(finding.severity), finding.text);
-  text += fmt::format("verdict    {}\n", verdict_of(inspection));
-  return text;
+  return text + range_text(inspection);
 }
 
-std::string to_json(const Inspection& inspection, Detail detail) {
+// Invalid UTF-8 is replaced, because file names may hold any bytes.
+std::string text_of_json(const Json& json, int indent) {
+  return json.dump(indent, ' ', false, Json::error_handler_t::replace);
+}
+
+Json summary_json(const Inspection& inspection) {
   Json json;
   json["version"] = kJsonVersion;
   json["directory"] = inspection.directory;
@@ -301,13 +297,48 @@ std::string to_json(const Inspection& inspection, Detail detail) {
   for (const Interval& hole : inspection.holes)
     json["holes"].push_back({{"first", known_as(inspection, hole.first).value},
                              {"last", known_as(inspection, hole.last).value}});
-  if (detail == Detail::kRecords) {
-    json["records"] = Json::array();
-    for (const Action& action : inspection.records)
-      json["records"].push_back(record_json(known_as(inspection, action)));
+  return json;
+}
+
+std::string whole_report(const Inspection& inspection, InspectionReport::Form form, Detail detail) {
+  InspectionReport report(form, detail);
+  std::string text;
+  for (std::size_t i = 0; detail == Detail::kRecords && i < inspection.records.size(); ++i)
+    text += report.add(inspection, inspection.records[i]);
+  return text + report.end(inspection);
+}
+
+// The records come first in the JSON object, because the verdict is certain only after them.
+constexpr const char* kBeforeJsonRecords = "{\n  \"records\": [";
+
+}  // namespace
+
+std::string InspectionReport::add(const Inspection& inspection, const Action& record) {
+  HOLDFAST_REQUIRE(detail_ == Detail::kRecords);
+  const bool is_first = !std::exchange(has_records_, true);
+  const Action shown = known_as(inspection, record);
+  if (form_ == Form::kText) return (is_first ? head_text(inspection) : "") + record_text(shown);
+  return (is_first ? kBeforeJsonRecords : ",") + ("\n    " + text_of_json(record_json(shown), -1));
+}
+
+std::string InspectionReport::end(const Inspection& inspection) const {
+  if (form_ == Form::kJson) {
+    const std::string summary = text_of_json(summary_json(inspection), 2) + "\n";
+    if (detail_ == Detail::kSummary) return summary;
+    return (has_records_ ? "" : kBeforeJsonRecords) + ("\n  ]," + summary.substr(1));
   }
-  // Invalid UTF-8 is replaced, because file names may hold any bytes.
-  return json.dump(2, ' ', false, Json::error_handler_t::replace) + "\n";
+  std::string text = has_records_ ? "" : head_text(inspection);
+  for (const Finding& finding : inspection.findings)
+    text += fmt::format("{:<10} {}\n", name_of(finding.severity), finding.text);
+  return text + fmt::format("verdict    {}\n", verdict_of(inspection));
+}
+
+std::string to_text(const Inspection& inspection, Detail detail) {
+  return whole_report(inspection, InspectionReport::Form::kText, detail);
+}
+
+std::string to_json(const Inspection& inspection, Detail detail) {
+  return whole_report(inspection, InspectionReport::Form::kJson, detail);
 }
 
 }  // namespace holdfast::storage

@@ -27,6 +27,7 @@
 #include "real/wire/system_text.h"
 #include "storage/files/file_env.h"
 #include "storage/inspect.h"
+#include "storage/inspect_report.h"
 
 namespace holdfast::tools {
 namespace {
@@ -64,13 +65,20 @@ storage::Finding finding_of(const StoreError& error) {
 int inspect(const Request& request, Detail detail) {
   storage::FileEnv files(real::machine_files());
   const std::string log = log_in(request.directory);
-  auto inspection = storage::inspect(files, log, storage::posix_lock_probe, detail);
+  using Form = storage::InspectionReport::Form;
+  storage::InspectionReport report(request.json ? Form::kJson : Form::kText, detail);
+  const auto print = [](const std::string& text) {
+    return std::fwrite(text.data(), 1, text.size(), stdout) == text.size();
+  };
+  storage::RecordSink sink;
+  if (detail == Detail::kRecords)
+    sink = [&](const auto& seen, const Action& record) { return print(report.add(seen, record)); };
+  auto inspection = storage::inspect(files, log, storage::posix_lock_probe, sink);
   if (log != request.directory) {
     if (const auto sound = real::verify_identity(request.directory, inspection.metadata); !sound)
       inspection.findings.push_back(finding_of(sound.error()));
   }
-  const std::string text = request.json ? to_json(inspection, detail) : to_text(inspection, detail);
-  std::fwrite(text.data(), 1, text.size(), stdout);
+  print(report.end(inspection));
   return exit_code(inspection);
 }
 

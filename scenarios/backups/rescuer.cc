@@ -6,6 +6,7 @@
 #include "sim/disk/sim_files.h"
 #include "storage/files/file_env.h"
 #include "storage/inspect.h"
+#include "storage/inspect_report.h"
 #include "storage/repair/damaged_survivor.h"
 #include "storage/repair/replacement.h"
 #include "storage/restorer.h"

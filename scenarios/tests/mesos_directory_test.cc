@@ -15,6 +15,7 @@
 
 #include "storage/files/overlay_env.h"
 #include "storage/inspect.h"
+#include "storage/inspect_report.h"
 #include "storage/leveldb_store.h"
 
 namespace holdfast::scenarios {

@@ -16,6 +16,7 @@
 
 #include "storage/files/log_file.h"
 #include "storage/files/overlay_env.h"
+#include "storage/inspect_report.h"
 #include "storage/leveldb_store.h"
 #include "storage/test_records.h"
 
@@ -61,6 +62,21 @@ Inspection inspect_files(const std::map<std::string, std::string>& files) {
   Inspection inspection = inspect(env, "d", no_holder);
   EXPECT_EQ(env.files(), files);
   return inspection;
+}
+
+TEST(Inspect, ASinkGetsTheRecordsUntilItHasEnough) {
+  OverlayEnv env;
+  for (const auto& [name, bytes] : sample())
+    env.put(name, bytes);
+  int count = 0;
+  const Inspection inspection =
+      inspect(env, "d", no_holder, [&](const Inspection& so_far, const Action&) {
+        EXPECT_EQ(so_far.end, Position{307});
+        return ++count < 5;
+      });
+  EXPECT_EQ(count, 5);
+  EXPECT_EQ(exit_code(inspection), 0);
+  EXPECT_EQ(nlohmann::json::parse(to_json(inspection, Detail::kRecords))["records"].size(), 0u);
 }
 
 TEST(Inspect, AReplicaInGoodHealth) {
