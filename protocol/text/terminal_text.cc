@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <cstring>
 
 namespace holdfast::protocol_text {
 namespace {
@@ -27,6 +28,27 @@ std::size_t printable_length(std::string_view text) {
   return code < kSmallest[length] || code > 0x10ffff || is_surrogate ? 0 : length;
 }
 
+// Returns true if each of the eight bytes is from ' ' to '~'.
+bool is_printable_ascii(const char* bytes) {
+  constexpr std::uint64_t kOnes = 0x0101010101010101;
+  std::uint64_t word = 0;
+  std::memcpy(&word, bytes, sizeof word);
+  return ((word | (word + kOnes) | (word - ' ' * kOnes)) & 0x80 * kOnes) == 0;
+}
+
+// Returns the number of bytes before the first one that needs an escape.
+std::size_t printable_prefix(std::string_view text) {
+  std::size_t end = 0;
+  while (end < text.size()) {
+    const std::string_view rest = text.substr(end);
+    const bool has_word = rest.size() >= 8 && is_printable_ascii(rest.data());
+    const std::size_t length = has_word ? 8 : printable_length(rest);
+    if (length == 0) break;
+    end += length;
+  }
+  return end;
+}
+
 std::string escape_of(char c) {
   if (c == '\n') return "\\n";
   if (c == '\r') return "\\r";
@@ -39,20 +61,23 @@ std::string escape_of(char c) {
 std::string escape_except(std::string_view text, std::string_view kept) {
   std::string safe;
   safe.reserve(text.size());
-  while (!text.empty()) {
-    const bool is_kept = kept.find(text.front()) != std::string_view::npos;
-    const std::size_t length = is_kept ? 1 : printable_length(text);
-    if (length == 0) safe += escape_of(text.front());
+  while (true) {
+    const std::size_t length = printable_prefix(text);
     safe += text.substr(0, length);
-    text.remove_prefix(length == 0 ? 1 : length);
+    if (length == text.size()) return safe;
+    safe += kept.contains(text[length]) ? std::string(1, text[length]) : escape_of(text[length]);
+    text.remove_prefix(length + 1);
   }
-  return safe;
 }
 
 }  // namespace
 
 std::string terminal_text(std::string_view text) {
   return escape_except(text, "");
+}
+
+bool is_printable(std::string_view text) {
+  return printable_prefix(text) == text.size();
 }
 
 std::string terminal_lines(std::string_view text) {

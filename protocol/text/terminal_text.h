@@ -15,6 +15,9 @@ namespace holdfast::protocol_text {
 // pass changes nothing.
 std::string terminal_text(std::string_view text);
 
+// Returns true if terminal_text() would change nothing.
+bool is_printable(std::string_view text);
+
 // Like terminal_text(), but keeps newlines and tabs.
 std::string terminal_lines(std::string_view text);
 

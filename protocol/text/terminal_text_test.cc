@@ -27,6 +27,16 @@ TEST(TerminalText, EscapesBytesThatAreNotUtf8) {
   EXPECT_EQ(terminal_text("\xf4\x90\x80\x80"), R"(\xf4\x90\x80\x80)");
 }
 
+TEST(TerminalText, FindsEachByteAtEachPlaceOfALongText) {
+  for (int byte = 0; byte < 256; ++byte) {
+    for (std::size_t place = 0; place < 17; ++place) {
+      std::string text(17, place % 2 == 0 ? ' ' : '~');
+      text[place] = static_cast<char>(byte);
+      EXPECT_EQ(is_printable(text), byte >= ' ' && byte <= '~') << byte << " at " << place;
+    }
+  }
+}
+
 RC_GTEST_PROP(TerminalText, LeavesNothingToEscape, (const std::string& text)) {
   const std::string safe = terminal_text(text);
   for (const char c : safe)

@@ -8,12 +8,12 @@ holdfast_layer(commands PARSED tool
           readers.h revoke.h upgrade.h
           backup.h call.h catchup.h changes.h client.h config.h directory.h doctor.h listeners.h load.h load_run.h
           examine/findings.h input/line_reader.h
-          many_lines.h members.h input/mistyped.h new_cluster_check.h output.h page_reader.h read.h rescue.h retention.h roles.h service.h status.h times.h wrapped.h
+          entry_json.h many_lines.h members.h input/mistyped.h new_cluster_check.h output.h page_reader.h read.h rescue.h retention.h roles.h service.h status.h times.h wrapped.h
           program/command_line.h
   SOURCES
           backup.cc call.cc catchup.cc changes.cc client.cc config.cc directory.cc doctor.cc
           examine/cluster.cc input/line_reader.cc
-          listeners.cc load.cc load_run.cc many_lines.cc members.cc input/mistyped.cc new_cluster_check.cc output.cc
+          entry_json.cc listeners.cc load.cc load_run.cc many_lines.cc members.cc input/mistyped.cc new_cluster_check.cc output.cc
           page_reader.cc read.cc rescue.cc retention.cc roles.cc service.cc status.cc times.cc wrapped.cc program/command_line.cc
           NEXT_UNIT setup/additions.cc setup/authority.cc setup/cluster_folder.cc setup/config_text.cc setup/files.cc setup/layout.cc setup/names.cc setup/pending.cc setup/renewal.cc
           backup_limit.cc readers.cc revoke.cc upgrade.cc

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "real/cli/call.h"
-#include "real/cli/status.h"
+#include "real/cli/entry_json.h"
 #include "real/client/client.h"
 
 namespace holdfast::tools {
@@ -31,8 +31,7 @@ void print_events(const real::EventPage& page,
                   const Output& output) {
   for (const real::ServiceEvent& event : page.events) {
     if (arguments.json) {
-      const auto bytes = std::make_shared<const std::string>(event.bytes);
-      std::puts(json_for(output, entry_json({.position = event.position, .bytes = bytes})).c_str());
+      print_entry_json(output, event.position, event.bytes);
     } else {
       std::printf("%" PRIu64 "\t", event.position.value);
       output.print_line(event.bytes);

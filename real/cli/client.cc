@@ -20,6 +20,7 @@
 
 #include "real/cli/call.h"
 #include "real/cli/changes.h"
+#include "real/cli/entry_json.h"
 #include "real/cli/input/line_reader.h"
 #include "real/cli/many_lines.h"
 #include "real/cli/readers.h"
@@ -159,8 +160,7 @@ void print_answer(const real::Answered& answered,
                   const CommonArguments& arguments,
                   const Output& output) {
   if (!arguments.json) return output.print_line(answered.answer);
-  const auto bytes = std::make_shared<const std::string>(answered.answer);
-  std::puts(json_for(output, entry_json({.position = answered.position, .bytes = bytes})).c_str());
+  print_entry_json(output, answered.position, answered.answer);
 }
 
 // Returns a function that submits commands to a replicated service.  If a command's outcome is

@@ -81,10 +81,8 @@ void Output::send(std::string_view bytes) {
 }
 
 void Output::print_line(std::string_view bytes) const {
-  const auto is_plain = [](char c) { return c >= ' ' && c <= '~'; };
   std::string escaped;
-  if (!is_raw_ && !std::ranges::all_of(bytes, is_plain))
-    bytes = escaped = real::terminal_text(bytes);
+  if (!is_raw_ && !real::is_printable(bytes)) bytes = escaped = real::terminal_text(bytes);
   ::fwrite_unlocked(bytes.data(), 1, bytes.size(), stdout);
   ::fputc_unlocked('\n', stdout);
 }

@@ -20,6 +20,7 @@
 #include "protocol/text/units.h"
 
 #include "real/cli/call.h"
+#include "real/cli/entry_json.h"
 #include "real/cli/page_reader.h"
 #include "real/cli/readers.h"
 #include "real/cli/status.h"
@@ -92,10 +93,7 @@ struct Printer {
     if (entry.time_ms == 0 && std::exchange(warns_of_untimed, false)) {
       complain("some entries have no time, and are included", ExitCode::kDone);
     }
-    if (json) {
-      std::puts(json_for(output, entry_json(entry)).c_str());
-      return;
-    }
+    if (json) return print_entry_json(output, entry.position, *entry.bytes, entry.time_ms);
     // For a short entry, printf() would take longer than all the other work.
     const fmt::format_int position(entry.position.value);
     ::fwrite_unlocked(position.data(), 1, position.size(), stdout);

@@ -10,7 +10,6 @@
 
 #include <fmt/chrono.h>
 #include <fmt/format.h>
-#include <nlohmann/json.hpp>
 #include <unistd.h>
 
 #include "protocol/client/health.h"
@@ -30,7 +29,6 @@
 namespace holdfast::tools {
 namespace {
 
-using nlohmann::ordered_json;
 using real::ExitCode;
 using real::MemberStatus;
 using real::Survey;
@@ -376,23 +374,6 @@ std::string json_for(const Output& output, std::string json) {
     }
   }
   return safe;
-}
-
-std::string entry_json(const real::ReadEntry& entry) {
-  ordered_json out = {{"position", entry.position.value}};
-  if (entry.time_ms != 0) out["time"] = time_text(entry.time_ms);
-  try {
-    out["text"] = *entry.bytes;
-    return out.dump();
-  } catch (const nlohmann::json::type_error&) {
-    // The entry is not valid UTF-8, so it is printed in hexadecimal.
-    out.erase("text");
-    std::string digits;
-    for (const char byte : *entry.bytes)
-      digits += fmt::format("{:02x}", static_cast<unsigned char>(byte));
-    out["hex"] = std::move(digits);
-    return out.dump();
-  }
 }
 
 }  // namespace holdfast::tools

@@ -23,8 +23,4 @@ int watch_status(const Call& call, bool json, Output& output);
 // characters are replaced by JSON escapes.
 std::string json_for(const Output& output, std::string json);
 
-// Formats an entry as one line of JSON with its position and its bytes.  The bytes are given as
-// text if they are valid UTF-8, and otherwise in hexadecimal.
-std::string entry_json(const real::ReadEntry& entry);
-
 }  // namespace holdfast::tools
