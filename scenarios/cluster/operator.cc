@@ -184,7 +184,7 @@ bool Operator::revoke_in_log() {
   const auto call = [&](ClusterClient& client, std::uint64_t) {
     return client.set_roles(roles, calls_.timeout());
   };
-  return command("roles import", calls_.any_machine(), {SettingsJudge::roles(roles)}, call);
+  return command("roles set", calls_.any_machine(), {SettingsJudge::roles(roles)}, call);
 }
 
 bool Operator::set_revoked(Certificate who, bool is_revoked) {
