@@ -69,27 +69,25 @@ std::ptrdiff_t failed_call(SSL* session, int result) {
   }
 }
 
-int write_without_signal(BIO* socket, const char* bytes, int count) {
-  ::BIO_clear_retry_flags(socket);
-  const int fd = static_cast<int>(::BIO_get_fd(socket, nullptr));
+// The data of `output` is the Descriptor of the socket.
+int write_without_signal(BIO* output, const char* bytes, int count) {
+  ::BIO_clear_retry_flags(output);
+  const int fd = static_cast<const Descriptor*>(::BIO_get_data(output))->get();
   const auto sent =
       static_cast<int>(::send(fd, bytes, static_cast<std::size_t>(count), MSG_NOSIGNAL));
-  if (sent <= 0 && ::BIO_sock_should_retry(sent) != 0) ::BIO_set_retry_write(socket);
+  if (sent <= 0 && ::BIO_sock_should_retry(sent) != 0) ::BIO_set_retry_write(output);
   return sent;
 }
 
-// Returns a variant of OpenSSL's socket I/O (BIO) whose writes raise no signal.  OpenSSL's own
+// Returns a kind of OpenSSL's I/O (BIO) that only writes, and raises no signal.  OpenSSL's own
 // raises SIGPIPE on a closed connection, which would kill the program.
-const BIO_METHOD* socket_without_signals() {
+const BIO_METHOD* output_without_signals() {
   static const BIO_METHOD* const method = [] {
-    const BIO_METHOD* const socket = ::BIO_s_socket();
-    BIO_METHOD* const made = ::BIO_meth_new(BIO_TYPE_SOCKET, "socket without signals");
+    BIO_METHOD* const made = ::BIO_meth_new(BIO_TYPE_SOURCE_SINK, "output without signals");
     HOLDFAST_CHECK(made != nullptr);
     ::BIO_meth_set_write(made, write_without_signal);
-    ::BIO_meth_set_read(made, ::BIO_meth_get_read(socket));
-    ::BIO_meth_set_ctrl(made, ::BIO_meth_get_ctrl(socket));
-    ::BIO_meth_set_create(made, ::BIO_meth_get_create(socket));
-    ::BIO_meth_set_destroy(made, ::BIO_meth_get_destroy(socket));
+    ::BIO_meth_set_ctrl(made,
+                        [](BIO*, int what, long, void*) { return long{what == BIO_CTRL_FLUSH}; });
     return made;
   }();
   return method;
@@ -160,10 +158,12 @@ ClientSocket::Error ClientSocket::connect(const Address& to, Instant deadline) {
 
 ClientSocket::Error ClientSocket::secure(const Tls& tls, Instant deadline) {
   secured_.reset(tls.new_session(Tls::Side::kCaller));
-  BIO* const socket = ::BIO_new(socket_without_signals());
-  if (socket == nullptr) return tls_failure_text();
-  ::BIO_set_fd(socket, fd_.get(), BIO_NOCLOSE);
-  ::SSL_set_bio(secured_.get(), socket, socket);
+  BIO* const input = ::BIO_new_socket(fd_.get(), BIO_NOCLOSE);
+  BIO* const output = ::BIO_new(output_without_signals());
+  ::SSL_set_bio(secured_.get(), input, output);
+  if (input == nullptr || output == nullptr) return tls_failure_text();
+  ::BIO_set_data(output, &fd_);
+  ::BIO_set_init(output, 1);
   // With read-ahead, OpenSSL reads a record's header and body in one system call.
   ::SSL_set_read_ahead(secured_.get(), 1);
   while (true) {
