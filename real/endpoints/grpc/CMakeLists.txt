@@ -23,5 +23,6 @@ if(TARGET absl::log_initialize)
   target_link_libraries(holdfast_real_grpc PRIVATE absl::log_initialize absl::log_sink_registry)
   # Without NDEBUG, Abseil's headers call a function that its release builds lack.  Our own checks do not depend on it.
   target_compile_definitions(holdfast_real_grpc PRIVATE NDEBUG)
+  set_target_properties(holdfast_real_grpc PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
 endif()
 target_include_directories(holdfast_real_grpc SYSTEM PUBLIC $<BUILD_INTERFACE:${generated}>)
