@@ -341,7 +341,7 @@ RC_GTEST_PROP(Runs,
   record[place % record.size()] = byte;
   read.clear();
   const auto positions = codec.decode_run(record, {}, read, mark);
-  RC_ASSERT(!positions || read.size() == positions->last.value - positions->first.value + 1);
+  if (positions) RC_ASSERT(read.size() == positions->last.value - positions->first.value + 1);
 }
 
 }  // namespace

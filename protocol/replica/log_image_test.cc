@@ -220,8 +220,8 @@ void compare(const LogImage& image, const Naive& naive) {
     if (const auto found = image.find(p(at))) {
       RC_ASSERT(it != naive.records.end());
       RC_ASSERT(*found == it->second);
-    } else {
-      RC_ASSERT(it == naive.records.end() || it->second.learned);
+    } else if (it != naive.records.end()) {
+      RC_ASSERT(it->second.learned);
     }
   }
   RC_ASSERT(image.first_missing(p(0)).value == *first_missing);

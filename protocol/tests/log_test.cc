@@ -703,7 +703,7 @@ class OneWriterEach {
       std::optional<Position> last;
       for (const auto& call : calls) {
         if (!call->has_value() || !(*call)->ok()) continue;
-        RC_ASSERT(!last || *last < (*call)->position);
+        if (last) RC_ASSERT(*last < (*call)->position);
         last = (*call)->position;
       }
     }

@@ -250,7 +250,8 @@ class ModelledFileSystem {
       RC_ASSERT(names.contains(parent_of(path)) && names.emplace(path, nullptr).second);
     for (const auto& [path, bytes] : image.files) {
       names[path] = files_.find(path);
-      RC_ASSERT(names[path] != nullptr && names[path]->bytes == bytes);
+      RC_ASSERT(names[path] != nullptr);
+      RC_ASSERT(names[path]->bytes == bytes);
     }
     return names;
   }

@@ -310,8 +310,8 @@ RC_GTEST_PROP(ClientCodecRefusal, Garbage, (const std::string& bytes)) {
   const std::string frame = framed(bytes);
   const auto request = decode_request(frame);
   const auto response = decode_response(frame);
-  RC_ASSERT(request.has_value() || !request.error().empty());
-  RC_ASSERT(response.has_value() || !response.error().empty());
+  if (!request) RC_ASSERT(!request.error().empty());
+  if (!response) RC_ASSERT(!response.error().empty());
 }
 
 // The decoder also survives a valid message in which one byte was changed.
@@ -321,7 +321,7 @@ RC_GTEST_PROP(ClientCodecRefusal, DamagedFrames, (std::uint8_t flip)) {
   const auto at = *rc::gen::inRange<std::size_t>(0, bytes.size());
   bytes[at] = static_cast<char>(bytes[at] ^ flip);
   const auto response = decode_response(framed(bytes));
-  RC_ASSERT(response.has_value() || !response.error().empty());
+  if (!response) RC_ASSERT(!response.error().empty());
 }
 
 TEST(ClientCodec, LinksAndBeforeWriteAreReadAsTheyAreWritten) {
