@@ -279,7 +279,11 @@ ssl_st* Tls::new_session(Side side) const {
 }
 
 std::string last_tls_error() {
-  const unsigned long code = ::ERR_peek_last_error();
+  unsigned long code = ::ERR_peek_last_error();
+#ifdef SSL_R_RECORD_LAYER_FAILURE
+  // OpenSSL 3.2 and later add this error after the one that names the cause.
+  if (::ERR_GET_REASON(code) == SSL_R_RECORD_LAYER_FAILURE) code = ::ERR_peek_error();
+#endif
   ::ERR_clear_error();
   if (code == 0) return "unknown error";
   const char* const reason = ::ERR_reason_error_string(code);

@@ -24,6 +24,8 @@ def error_after_handshake(connection: ssl.SSLSocket) -> str:
         connection.recv(1)
     except ssl.SSLError as error:
         return str(error)
+    except BrokenPipeError:
+        pass  # OpenSSL 3.5 tries to answer the member's silent end with an alert of its own.
     return ""
 
 
