@@ -39,11 +39,6 @@ int complain(const std::string& text, ExitCode code) {
   return static_cast<int>(code);
 }
 
-std::string argument_name(std::string name) {
-  if (CLI11_VERSION_MAJOR * 100 + CLI11_VERSION_MINOR > 201) std::ranges::replace(name, ':', '_');
-  return name;
-}
-
 void warn(const std::string& text) {
   complain("warning: " + text, ExitCode::kDone);
 }

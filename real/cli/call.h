@@ -69,8 +69,4 @@ std::optional<NodeId> find_member(Call& call, unsigned id, const char* flag);
 // stored in `common`.
 CLI::App* add_command(CLI::App& app, const char* name, const char* what, CommonArguments& common);
 
-// Returns a name for a positional argument.  Newer versions of CLI11 refuse a colon in such a name,
-// so with them the name has an underscore instead.
-std::string argument_name(std::string name);
-
 }  // namespace holdfast::tools

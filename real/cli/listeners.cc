@@ -312,15 +312,12 @@ void add_listener_commands(CLI::App& app, const std::function<void(int exit_code
   // The flags of `listeners` may also follow these subcommands.
   CLI::App* const kicking = command->add_subcommand(
       "kick", "Make a listener switch to another upstream, or forget one that has gone");
-  kicking
-      ->add_option(argument_name("HOST:PORT"),
-                   arguments->listener,
-                   "The listener's address or client address")
+  kicking->add_option("ADDRESS", arguments->listener, "The listener's address or client address")
       ->required();
   CLI::App* const resetting = command->add_subcommand(
       "reset", "Set the upstreams that a listener may use; without any, its file decides");
   resetting
-      ->add_option(argument_name("HOST:PORT"),
+      ->add_option("ADDRESS",
                    arguments->listener,
                    "The listener's client address; if it has an upstream, also its address")
       ->required();

@@ -346,18 +346,17 @@ void add_keep_key(CLI::App& command, MemberArguments& arguments) {
       "Do not revoke the key of the machine that leaves, so that it can stay as a listener");
 }
 
-// Requires: `command` has the arguments ID and HOST:PORT.
+// Requires: `command` has the arguments ID and ADDRESS.
 void add_move_options(CLI::App& command, MemberArguments& arguments) {
-  command.add_option(argument_name("CLIENTS-HOST:PORT"),
-                     arguments.client_address,
-                     "The address at which clients reach the member");
+  command.add_option(
+      "CLIENT_ADDRESS", arguments.client_address, "The address at which clients reach the member");
   CLI::Option* const all =
       command.add_flag("--all",
                        arguments.all,
                        "Move every member that answers only at its addresses in the configuration "
                        "file; needs no quorum.  First switch off any machine at the old addresses");
   all->excludes(command.get_option("ID")->required(false));
-  command.get_option(argument_name("HOST:PORT"))->required(false);
+  command.get_option("ADDRESS")->required(false);
   command
       .add_flag(
           "--old-machine-is-off",
@@ -439,15 +438,13 @@ void add_member_commands(CLI::App& app, const std::function<void(int exit_code)>
       changes("add",
               "Add machines that run without a member id as members",
               [](const MemberArguments& arguments) { return change(arguments, Purpose::kChange); });
-  adding.first
-      ->add_option(
-          argument_name("HOST:PORT"), adding.second->add, "The member.address of each machine")
+  adding.first->add_option("ADDRESS", adding.second->add, "The member.address of each machine")
       ->required();
 
   const auto place = [&](const char* name, const char* what, auto&& run, const char* which) {
     const auto made = add(name, what, run);
     made.first->add_option("ID", made.second->id, "The member's id")->required();
-    made.first->add_option(argument_name("HOST:PORT"), made.second->address, which)->required();
+    made.first->add_option("ADDRESS", made.second->address, which)->required();
     made.first->footer(kChangeFooter);
     return made;
   };
