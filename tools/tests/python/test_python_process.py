@@ -43,6 +43,21 @@ def program(cluster, tmp_path):
     return run
 
 
+@pytest.fixture
+def late_fork(cluster):
+    """Some builds of grpcio hang in any fork beside a channel (issue 31885 of gRPC)."""
+    code = f"""if True:
+        import grpc, os
+        channel = grpc.insecure_channel("{cluster.grpc_addresses()[0]}")
+        channel.unary_unary("/holdfast.v1.Log/Status")(b"", wait_for_ready=True)
+        os.fork() or os._exit(0)"""
+    with subprocess.Popen([sys.executable, "-c", code], stderr=subprocess.PIPE) as probe:
+        hangs = any(b"to idle before forking" in line for line in probe.stderr)
+        probe.kill()
+    if hangs:
+        pytest.skip("this grpcio hangs in a fork, also without holdfast")
+
+
 def test_a_fork_before_the_first_call_works(program):
     assert program("""
         in_pool("fork")
@@ -55,7 +70,7 @@ def test_a_fork_before_the_first_call_works(program):
     """) == "6\n"
 
 
-def test_a_fork_after_a_call_is_refused_even_if_the_client_is_closed(program):
+def test_a_fork_after_a_call_is_refused_even_if_the_client_is_closed(program, late_fork):
     assert program("""
         client.append(b"parent", timeout=PATIENCE)
         for _ in ("idle", "closed"):
@@ -67,7 +82,7 @@ def test_a_fork_after_a_call_is_refused_even_if_the_client_is_closed(program):
     """).count("fork before the first call") == 2
 
 
-def test_a_fork_beside_a_tail_is_refused_and_spares_the_parent(program):
+def test_a_fork_beside_a_tail_is_refused_and_spares_the_parent(program, late_fork):
     printed = program("""
         news, seen = client.tail(), []
         reader = threading.Thread(target=lambda: seen.extend(next(news) for _ in range(5)))
@@ -87,7 +102,7 @@ def test_a_fork_beside_a_tail_is_refused_and_spares_the_parent(program):
     assert printed.endswith("\nparent child child child child\n")
 
 
-def test_a_child_cannot_use_or_end_what_it_has_inherited(program):
+def test_a_child_cannot_use_or_end_what_it_has_inherited(program, late_fork):
     printed = program("""
         news = client.tail()
         client.append(b"before", timeout=PATIENCE)
