@@ -31,6 +31,7 @@ STUBS = {
              f'git diff --quiet || exec {REBUILD} "$2/bin/holdfast-run"\n'
              f'for name in "${{@:5}}"; do ln -sf {PROGRAMS}/"$name" "$2/bin"; done',
     "ctest": 'echo "ctest $*"',
+    "g++": "exit 1",
 }
 
 
