@@ -126,7 +126,8 @@ if(PROJECT_IS_TOP_LEVEL)
   # Each new compiler has new warnings, which must not stop a user's build.
   set(werror "")
   if(HOLDFAST_WERROR AND "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}" MATCHES "^(GNU 16|Clang 22)\\.")
-    set(werror -Werror)
+    # These two depend on the system's libraries, which differ from those of CI.
+    set(werror -Werror -Wno-error=deprecated-declarations -Wno-error=invalid-pch)
   endif()
   target_compile_options(holdfast_warnings INTERFACE
     -Wall -Wextra ${werror} -Wshadow -Wnon-virtual-dtor -Wno-missing-field-initializers)
