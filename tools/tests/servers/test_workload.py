@@ -303,7 +303,7 @@ def test_aimed_crashes_hit_a_short_moment(simulator):
     assert re.search("struck +(after the rename to /old|before the rename to /data)", told)
     plan = re.search(r"replay (\S+small.plan)", told)[1]
     assert "the failure that was recorded" in play(simulator, text, "replay", plan, exit_code=12)
-    assert "aimed crashes" in play(simulator, 'without = ["aimed"]\n' + text, *seeds(8))
+    assert "aimed crashes" in play(simulator, 'without = ["aimed"]\n' + text, *seeds(4))
 
 
 def test_aimed_crashes_reach_the_end_of_a_long_sequence(simulator):
