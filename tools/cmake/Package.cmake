@@ -10,20 +10,16 @@ install(TARGETS holdfast holdfastd holdfast-sim RUNTIME DESTINATION ${CMAKE_INST
 if(TARGET holdfast-sim-exec)
   install(TARGETS holdfast-sim-exec RUNTIME DESTINATION libexec/holdfast COMPONENT holdfast)
 endif()
-# A compiler that is newer than the system's has its own libstdc++, which the machines that run the programs lack.
-execute_process(COMMAND ${CMAKE_CXX_COMPILER} -print-file-name=libstdc++.so.6
-  OUTPUT_VARIABLE runtime OUTPUT_STRIP_TRAILING_WHITESPACE)
-file(REAL_PATH ${runtime} runtime)
-if(EXISTS ${runtime} AND NOT runtime MATCHES "^(/usr)?/lib")
-  install(FILES ${runtime} DESTINATION libexec/holdfast RENAME libstdc++.so.6 COMPONENT holdfast)
-  foreach(program holdfast holdfastd holdfast-sim holdfast-sim-exec)
-    if(TARGET ${program})
-      set(up $<IF:$<STREQUAL:${program},holdfast-sim-exec>,../..,..>)
-      # Otherwise CMake reserves room for this path with empty entries, which mean the current directory.
-      set_target_properties(${program} PROPERTIES
-        BUILD_WITH_INSTALL_RPATH ON INSTALL_RPATH "$ORIGIN/${up}/libexec/holdfast")
-    endif()
-  endforeach()
+if(HOLDFAST_RUNTIME)
+  install(FILES ${HOLDFAST_RUNTIME} DESTINATION libexec/holdfast RENAME libstdc++.so.6 COMPONENT holdfast)
+  # Otherwise CMake reserves room for this path with empty entries, which mean the current directory.
+  set_target_properties(holdfast holdfastd holdfast-sim PROPERTIES
+    BUILD_WITH_INSTALL_RPATH ON INSTALL_RPATH "$ORIGIN/../libexec/holdfast")
+  if(TARGET holdfast-sim-exec)
+    # It is installed in libexec/holdfast, but built in bin.
+    set_target_properties(holdfast-sim-exec PROPERTIES
+      BUILD_WITH_INSTALL_RPATH ON INSTALL_RPATH "$ORIGIN/../../libexec/holdfast;$ORIGIN/../libexec/holdfast")
+  endif()
 endif()
 set(manual ${PROJECT_BINARY_DIR}/manual)
 install(FILES ${manual}/holdfast.1.gz ${manual}/holdfast-sim.1.gz DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 COMPONENT holdfast)
