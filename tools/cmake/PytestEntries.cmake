@@ -1,6 +1,6 @@
 # Read by CTest, not by CMake: adds an entry for each test that pytest finds below TOOLS, so a new test needs no list
 # and no build.  PROGRAMS is the folder of the programs.  Debian's python3, because that is whose pytest is there.
-set(pytest /usr/bin/python3 -B -m pytest -c ${TOOLS}/pytest.ini --ctest --programs=${PROGRAMS})
+set(pytest /usr/bin/python3 -m pytest -c ${TOOLS}/pytest.ini --ctest --programs=${PROGRAMS})
 
 function(pytest_entry name test labels)
   add_test(${name} ${pytest} "${TOOLS}/${test}")
