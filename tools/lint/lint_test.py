@@ -112,6 +112,7 @@ class DevCheck(unittest.TestCase):
         unlinted = cls.scratch / scripts.UNLINTED
         here = [line for line in unlinted.read_text().splitlines() if (cls.scratch / line).exists()]
         unlinted.write_text("\n".join(here) + "\n")
+        (cls.scratch / "tools/lint/fixed_limits.txt").write_text("")
         # The copied files name these pages.
         pages = ("reference/building", "program/cpp", "internals/architecture", "operate/upgrading",
                  "internals/adr/0004-results-of-storage", "internals/testing", "internals/mutants",
