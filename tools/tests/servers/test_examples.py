@@ -52,12 +52,13 @@ def test_etcd_passes_once_it_is_ready(simulator, seeds):
 @pytest.mark.usefixtures("examples")
 def test_etcd_has_a_bug_in_its_first_start(simulator):
     file = simulator.folder / "etcd.toml"
-    file.write_text(re.sub("(?m)^ready = .*", "", file.read_text()))
-    replay = [simulator.program, "exec", "etcd.toml", "replay", "--trace"]
-    traces = (subprocess.run([*replay, failure["file"]], cwd=simulator.folder,
-                             stdout=subprocess.PIPE, check=False).stdout
-              for failure in failures_of_two_equal_runs(simulator, "etcd.toml", 100))
-    assert any(b"cannot open database at /data/member/snap/db" in trace for trace in traces)
+    text = re.sub("(?m)^ready = .*", "", file.read_text())
+    file.write_text(text.replace("calls_max = 20", 'calls_max = 10\nfaults = ["power"]'))
+    told = simulator("exec", file, "run", "--seed=1", "--seeds=400", "--sim-time=3s", "--no-shrink",
+                     "--no-double-runs", exit_code=10).stdout
+    plan = re.search(r"plan file: (\S+)", told)[1]
+    trace = simulator("exec", file, "replay", plan, "--trace", exit_code=10).stdout
+    assert re.search("has lost changes of /data/member/snap/db.*bbolt", trace, re.DOTALL)
 
 
 @pytest.mark.usefixtures("examples")
