@@ -139,6 +139,9 @@ class World final : private DiskHost, private FaultHost {
   // work.  All other nodes and links keep their faults until a later call heals them.
   void heal(NodeSet core);
 
+  // See SimNetwork::set_calm().
+  void set_network_calm(bool is_calm) { network_.set_calm(is_calm); }
+
   // --- Inspecting the world.
 
   Instant now() const { return context_.now; }

@@ -73,7 +73,7 @@ Duration SimNetwork::travel_time(const Link& on, std::uint64_t frame, Instant no
   const std::uint64_t drawn =
       below(mix(on.keys.delay, frame), static_cast<std::uint64_t>(spread) + 1);
   Duration travel = options_.delay_base + Duration::nanoseconds(static_cast<std::int64_t>(drawn));
-  if (on.healed) return travel;
+  if (!is_noisy(on)) return travel;
   travel = travel + on.keys.bias;
   if (options_.tail_ppm > 0) {
     const std::uint64_t tail = mix(on.keys.tail, frame);
@@ -129,7 +129,7 @@ SimNetwork::Fate SimNetwork::send(
     fate.loss = Fate::Loss::kCut;
     return fate;
   }
-  if (!on.healed) {
+  if (is_noisy(on)) {
     if (strikes(on, FrameFault::kLoss, frame, options_.loss_ppm)) {
       ++counters_.lost;
       fate.loss = Fate::Loss::kLost;
@@ -153,7 +153,7 @@ SimNetwork::Fate SimNetwork::send(
   const auto tie_break = static_cast<std::uint32_t>(mix(on.keys.delay, ~frame));
   fate.copies = 1;
   fate.copy[0] = {arrival(on, now + travel), tie_break};
-  if (!on.healed && carrier == Carrier::kNetwork &&
+  if (is_noisy(on) && carrier == Carrier::kNetwork &&
       strikes(on, FrameFault::kDuplicate, frame, options_.duplicate_ppm)) {
     ++counters_.duplicated;
     fate.copies = 2;

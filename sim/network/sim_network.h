@@ -109,6 +109,9 @@ class SimNetwork {
   // Returns the frames that they held.
   [[nodiscard]] std::vector<Released> heal(const LinkSet& links, Instant now);
 
+  // While the network is calm, chance does not lose, damage, duplicate or hold up any frame.
+  void set_calm(bool is_calm) { is_calm_ = is_calm; }
+
   // Returns true if the link is neither cut nor frozen.
   bool open(NodeId from, NodeId to) const {
     return link(from, to).cuts == 0 && link(from, to).freezes == 0;
@@ -168,6 +171,9 @@ class SimNetwork {
                FrameFault trouble,
                std::uint64_t frame,
                std::int64_t base_ppm) const;
+
+  bool is_noisy(const Link& on) const { return !on.healed && !is_calm_; }
+
   bool is_full(const Link& on, Instant now) const;
   Instant departure(Link& on, Instant now, std::size_t bytes) const;
   Duration travel_time(const Link& on, std::uint64_t frame, Instant now);
@@ -178,6 +184,7 @@ class SimNetwork {
   const std::size_t width_;
   std::vector<Link> links_;
   NetworkCounters counters_;
+  bool is_calm_ = false;
 };
 
 // Returns a corrupted copy of `frame`, which always differs from the original: a few bits are

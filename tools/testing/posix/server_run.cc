@@ -53,6 +53,8 @@ void ServerRun::start(const testing::user::Servers::Stage& stage) {
     begin_plan();
     return boot(1, program.nodes + program.clients);
   }
+  // A link that loses or holds up frames could keep a correct cluster from ever being ready.
+  stage.world.set_network_calm(true);
   const Duration limit = program.timeout * kSettleTimeouts;
   stage.world.at(Instant() + limit, [this, limit] {
     if (healed_at_) return;
@@ -87,6 +89,7 @@ void ServerRun::on_ready(NodeId id) {
   if (!ready_.insert(id).second || std::ssize(ready_) < program.nodes) return;
   stage_->world.at(now(), [this, &program] {
     parts_.recorder.hear(now(), {NodeId{}, "ready", {}});
+    stage_->world.set_network_calm(false);
     begin_plan();
     boot(program.nodes + 1, program.nodes + program.clients);
   });

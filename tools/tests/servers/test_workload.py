@@ -189,6 +189,20 @@ def test_faults_and_calls_begin_when_all_nodes_are_ready(simulator, ready):
     assert "node 2 is not ready after 60s" in told
 
 
+def test_links_lose_and_repeat_frames_only_once_all_nodes_are_ready(simulator):
+    script(simulator, """for round in $(seq 1000); do
+            bash -c 'echo > /dev/tcp/node1/1; echo > /dev/tcp/node2/1' 2> /dev/null
+            [ $round != 10 ] || echo it is up
+            sleep $((round / 20))
+        done""", "server")
+    text = f'calls_max = 10\n{ACT}[nodes]\ncount = 2\nready = "is up"\nrun = ["./server"]'
+    told = play(simulator, text, "replay", 1, "--trace", "--set=network.loss=200000ppm",
+                "--set=network.duplicate=300000ppm")
+    before, after = re.split(r"- +ready", told)
+    assert "frame delivered" in before and not re.search("frame (lost|duplicated)", before)
+    assert "frame duplicated" in after
+
+
 def test_faults_aim_at_a_role(simulator):
     text = (f'calls_max = 10\nfaults = ["pause"]\n{ACT}[roles]\nleader = "2 leads"\n'
             '[nodes]\ncount = 3\nrun = ["sh", "-c", "echo {id} leads; exec sleep 1d"]\n')
