@@ -5,6 +5,7 @@
 #include <charconv>
 #include <filesystem>
 #include <tuple>
+#include <utility>
 #include <vector>
 
 #include <fcntl.h>
@@ -87,14 +88,40 @@ StoreResult<void> remove_durably(const fs::path& path) {
   return remove_folder(path).and_then([&] { return sync_folder(path.parent_path()); });
 }
 
-bool belongs_to(std::uint64_t cluster, const fs::path& folder) {
-  const auto owner = owner_in(folder / "identity");
-  return owner && owner->cluster == cluster && !is_there(folder / "filling");
-}
+// A folder of the heir that is still being filled counts as nobody's.
+enum class Owner : std::uint8_t { kNobody, kHeir, kOther };
 
-bool belongs_to_other(std::uint64_t cluster, const fs::path& folder) {
-  const auto owner = owner_in(folder / "identity");
-  return owner && owner->cluster != cluster;
+// Whose data a directory and its folders have.
+struct Owners {
+  Owner of_directory = Owner::kNobody;
+  Owner of_restored = Owner::kNobody;
+  Owner of_restoring = Owner::kNobody;
+  bool is_staged = false;
+
+  bool has_restored_data() const {
+    return of_directory == Owner::kHeir || of_restored == Owner::kHeir || is_staged;
+  }
+};
+
+// Fails if a file `identity` cannot be read, because a guess could replace or delete the wrong
+// data.
+StoreResult<Owners> owners_in(const fs::path& directory, std::uint64_t heir) {
+  Owners owners;
+  for (const auto& [owner, folder] : {std::pair(&owners.of_directory, directory),
+                                      std::pair(&owners.of_restored, directory / kRestored),
+                                      std::pair(&owners.of_restoring, directory / kRestoring)}) {
+    const auto named = owner_in(folder / "identity");
+    if (!named) return tl::unexpected(named.error());
+    if (!*named) continue;
+    if ((*named)->cluster != heir) {
+      *owner = Owner::kOther;
+    } else if (!is_there(folder / "filling")) {
+      *owner = Owner::kHeir;
+    }
+  }
+  owners.is_staged =
+      owners.of_restoring == Owner::kHeir && is_there(directory / kRestoring / kStaged);
+  return owners;
 }
 
 // Returns true if `folder` has a mark of this kind, from any restore.
@@ -189,15 +216,6 @@ StoreResult<void> move_up(const fs::path& directory) {
       .and_then([&] { return remove_folder(restored); });
 }
 
-bool is_staged(std::uint64_t heir, const fs::path& directory) {
-  return belongs_to(heir, directory / kRestoring) && is_there(directory / kRestoring / kStaged);
-}
-
-bool has_restored_data(std::uint64_t heir, const fs::path& directory) {
-  return belongs_to(heir, directory) || belongs_to(heir, directory / kRestored) ||
-         is_staged(heir, directory);
-}
-
 // The mark goes first, so that the rest of an interrupted removal is not taken for a whole backup.
 StoreResult<void> remove_staged(const fs::path& directory) {
   return remove_durably(directory / kRestoring / kStaged).and_then([&] {
@@ -237,7 +255,9 @@ StoreResult<void> stage_locked(const std::string& file,
                                const Config& config,
                                const BackupProgress& at) {
   const fs::path directory = config.self->data_directory;
-  if (has_restored_data(config.cluster, directory)) return {};
+  const auto owners = owners_in(directory, config.cluster);
+  if (!owners) return tl::unexpected(owners.error());
+  if (owners->has_restored_data()) return {};
   const auto survey = survey_backup(file);
   if (!survey) return tl::unexpected(StoreError{StoreError::Kind::kCorrupt, survey.error()});
   std::error_code ignored;
@@ -264,14 +284,16 @@ StoreResult<void> save_stream(int input, const fs::path& file, const Config& con
 }
 
 StoreResult<Replacement> swap_locked(std::uint64_t heir, const fs::path& directory) {
-  if (belongs_to(heir, directory))
+  const auto owners = owners_in(directory, heir);
+  if (!owners) return tl::unexpected(owners.error());
+  if (owners->of_directory == Owner::kHeir)
     return remove_folder(directory / kRestored).map([] { return Replacement{.was_done = true}; });
-  if (belongs_to(heir, directory / kRestored))
+  if (owners->of_restored == Owner::kHeir)
     return move_up(directory).map([] { return Replacement(); });
   const auto old = set_aside(directory, heir);
   if (!old) return tl::unexpected(old.error());
   const auto replaced = [&] { return Replacement{.old_folder = *old}; };
-  if (!is_staged(heir, directory)) return remove_staged(directory).map(replaced);
+  if (!owners->is_staged) return remove_staged(directory).map(replaced);
   return outcome_of(machine_files().rename(directory / kRestoring, directory / kRestored),
                     directory / kRestoring,
                     "renamed")
@@ -285,7 +307,9 @@ StoreResult<Replacement> replace_locked(const std::string& file,
                                         const BackupProgress& at) {
   const fs::path directory = config.self->data_directory;
   const bool is_member = config.listed_ids().founders().contains(config.self->id);
-  if (is_member && !has_restored_data(config.cluster, directory)) {
+  const auto owners = owners_in(directory, config.cluster);
+  if (!owners) return tl::unexpected(owners.error());
+  if (is_member && !owners->has_restored_data()) {
     if (file.empty())
       return tl::unexpected(
           StoreError{StoreError::Kind::kForeign,
@@ -309,7 +333,9 @@ std::uint64_t room_to_restore(std::uint64_t bytes, std::uint64_t entries, const 
 StoreResult<void> stage_stream(int input, const Config& config) {
   const fs::path directory = config.self->data_directory;
   const fs::path file = directory / kIncoming;
-  if (has_restored_data(config.cluster, directory)) return remove_durably(file);
+  const auto owners = owners_in(directory, config.cluster);
+  if (!owners) return tl::unexpected(owners.error());
+  if (owners->has_restored_data()) return remove_durably(file);
   const auto staged = make_data_directory(config)
                           .and_then([&] { return remove_staged(directory); })
                           .and_then([&] { return save_stream(input, file, config); })
@@ -341,7 +367,8 @@ StoreResult<Replacement> replace_directory(const std::string& file,
   while (true) {
     const auto held = lock_at_once(directory);
     if (held) return replace_locked(file, config, at);
-    if (belongs_to(config.cluster, directory)) return Replacement{.was_done = true};
+    const auto owners = owners_in(directory, config.cluster);
+    if (owners && owners->of_directory == Owner::kHeir) return Replacement{.was_done = true};
     if (held.error().kind != StoreError::Kind::kLocked || monotonic_now() > end)
       return tl::unexpected(held.error());
     sleep_until(monotonic_now() + Duration::milliseconds(50));
@@ -350,9 +377,10 @@ StoreResult<Replacement> replace_directory(const std::string& file,
 
 std::string DirectorySwap::new_folder() const {
   const fs::path directory = directory_;
-  if (!has_restored_data(heir_, directory)) return "";
-  if (belongs_to(heir_, directory)) return directory_;
-  if (is_staged(heir_, directory)) return (directory / kRestoring).string();
+  const auto owners = owners_in(directory, heir_);
+  if (!owners || !owners->has_restored_data()) return "";
+  if (owners->of_directory == Owner::kHeir) return directory_;
+  if (owners->is_staged) return (directory / kRestoring).string();
   return is_there(directory / kRestored / "log") ? (directory / kRestored).string() : directory_;
 }
 
@@ -399,12 +427,14 @@ StoreResult<void> DirectorySwap::swap() const {
 // the file `identity`, or the folder kRestored, which appears once the earlier data is set aside.
 StoreResult<void> DirectorySwap::discard() const {
   const fs::path directory = directory_;
+  const auto owners = owners_in(directory, heir_);
+  if (!owners) return tl::unexpected(owners.error());
   auto done = remove_durably(directory / kIncoming);
-  if (done && !belongs_to_other(heir_, directory / kRestoring)) done = remove_staged(directory);
+  if (done && owners->of_restoring != Owner::kOther) done = remove_staged(directory);
   const bool is_moving_up = is_there(directory / kRestored) &&
-                            !belongs_to_other(heir_, directory / kRestored) &&
-                            !belongs_to_other(heir_, directory);
-  if (!done || (!is_moving_up && !belongs_to(heir_, directory))) return done;
+                            owners->of_restored != Owner::kOther &&
+                            owners->of_directory != Owner::kOther;
+  if (!done || (!is_moving_up && owners->of_directory != Owner::kHeir)) return done;
   const auto held = lock_at_once(directory);
   if (!held) return tl::unexpected(held.error());
   const auto names = contents_of(directory);

@@ -199,13 +199,14 @@ int read_damaged(const RescueReadArguments& arguments) {
   if (metadata.cluster == 0) {
     if (!found->survivor.end) return complain_of_store(no_log);
     const auto owner = real::owner_in(identity_beside(log));
-    if (!owner) {
+    if (!owner) return complain_of_store(owner.error());
+    if (!*owner) {
       return tools::complain(log +
                                  ": nothing says whose log this is; put it beside the file "
                                  "`identity` of its data directory",
                              ExitCode::kForeign);
     }
-    metadata = *owner;
+    metadata = **owner;
     metadata.status = Status::kRecovering;
   }
   const int code = save(found->survivor, *(*salvage)->records(), arguments);

@@ -718,8 +718,10 @@ std::vector<std::string> dropped_writes(const ReplicaStore& store) {
   return log_store_of(store).notes();
 }
 
-std::optional<Metadata> owner_in(const std::string& identity_file) {
-  std::istringstream words(read_file(identity_file).value_or(std::nullopt).value_or(""));
+StoreResult<std::optional<Metadata>> owner_in(const std::string& identity_file) {
+  const auto text = read_file(identity_file);
+  if (!text) return tl::unexpected(text.error());
+  std::istringstream words(text->value_or(""));
   std::string word;
   Metadata owner;
   unsigned id = 0;

@@ -124,7 +124,8 @@ StoreResult<void> look_at_files(const ReplicaStore& store);
 StoreResult<void> look_at_identity(const ReplicaStore& store);
 
 // Returns metadata with the cluster, log and member that a file `identity` names, and nothing else.
-std::optional<Metadata> owner_in(const std::string& identity_file);
+// Returns nullopt if the file is absent or names none, and an error if it cannot be read.
+StoreResult<std::optional<Metadata>> owner_in(const std::string& identity_file);
 
 // Describes each unfinished write that was left out when `store` was opened.  Requires: the store
 // is from make_store(), and open.

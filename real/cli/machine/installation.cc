@@ -1,6 +1,7 @@
 #include "real/cli/machine/installation.h"
 
 #include <algorithm>
+#include <cerrno>
 #include <tuple>
 #include <utility>
 
@@ -22,7 +23,6 @@
 #include "real/member/service_mark.h"
 #include "real/program/build_stamp.h"
 #include "real/program/child.h"
-#include "real/wire/whole_file.h"
 
 namespace holdfast::tools {
 namespace {
@@ -38,11 +38,6 @@ tl::unexpected<SetupError> foreign_error(std::string text) {
 StepResult from_store(const StoreResult<void>& result) {
   if (result) return {};
   return tl::unexpected(SetupError{result.error().text, real::exit_code_of(result.error().kind)});
-}
-
-std::optional<std::string> text_of_file(const fs::path& path) {
-  auto text = real::read_whole_file(path, real::Pem::kFileBytesMax);
-  return text ? std::optional(std::move(*text)) : std::nullopt;
 }
 
 // [[members]] only says where to start looking, so a running member does not need a newer one.
@@ -126,24 +121,31 @@ class Installation {
     return beside_file("before-" + std::to_string(request_.ids.new_cluster));
   }
 
-  void read_installed() {
-    installed_text_ = text_of_file(request_.target);
+  StepResult read_installed() {
+    auto text = read_optional_file(request_.target);
+    if (!text) return tl::unexpected(text.error());
+    installed_text_ = std::move(*text);
     auto parsed = real::parse_config(installed_text_.value_or(""), request_.target);
     installed_.reset();
     if (parsed && parsed->self) installed_.emplace(std::move(*parsed));
+    return {};
   }
 
   StepResult look_around() {
-    read_installed();
+    if (auto read = read_installed(); !read) return read;
     if (installed_) report_.file = real::without_pem_texts(installed_->text);
     report_.has_program = !drop_in_command().empty();
     const ActingAs member(account_);
     const std::string identity = directory_ + "/identity";
     if (std::error_code ignored; fs::is_other(identity, ignored))
       return foreign_error(identity + ": is no ordinary file; move it away");
-    if (const auto owner = real::owner_in(identity)) {
-      report_.cluster = owner->cluster;
-      report_.member = owner->member;
+    const auto owner = real::owner_in(identity);
+    // The checks of the directory have better advice for a wrong owner or a wrong path.
+    if (!owner && owner.error().error_number != EACCES && owner.error().error_number != ENOTDIR)
+      return from_store(tl::unexpected(owner.error()));
+    if (owner && *owner) {
+      report_.cluster = (*owner)->cluster;
+      report_.member = (*owner)->member;
     }
     report_.free_bytes = free_bytes_at(directory_);
     report_.is_running = is_directory_in_use(directory_);
@@ -337,7 +339,7 @@ class Installation {
     const fs::path file = drop_ins() / "data.conf";
     const std::string text = fmt::format(
         "[Unit]\nRequiresMountsFor=\"{0}\"\n[Service]\nReadWritePaths=\"{0}\"\n", directory_);
-    if (text_of_file(file) == text) return {};
+    if (read_setup_file(file) == text) return {};
     drop_ins_.emplace_back(file, text);
     need_ = std::max(need_, Need::kWrite);
     return {};
@@ -553,16 +555,18 @@ class Installation {
   }
 
   StepResult put_back() {
+    const auto before = read_optional_file(file_before_restore());
+    if (!before) return tl::unexpected(before.error());
     StepResult done = in_directory([this] { return swap_.put_back(); });
     if (!done) return done;
-    if (const auto before = text_of_file(file_before_restore()))
-      done = put_config(request_.target, *before);
+    if (*before)
+      done = put_config(request_.target, **before);
     else if (installed_ && installed_->cluster == request_.ids.new_cluster && !is_local())
       done = drop_file(request_.target);
     done = done.and_then([this] { return drop_file(file_before_restore()); }).and_then([this] {
       return in_directory([this] { return swap_.open(); });
     });
-    read_installed();
+    if (done) done = read_installed();
     if (!done || !installed_ || !path_exists(directory_ + "/identity")) return done;
     done = process_.enable();
     return done && !is_directory_in_use(directory_) ? process_.restart(*installed_) : done;
@@ -573,10 +577,11 @@ class Installation {
                                          : report_.cluster == 0;
     if (!is_swapped)
       return foreign_error(directory_ + ": its data is not swapped yet; repeat the restore");
+    const auto before = read_optional_file(file_before_restore());
+    if (!before) return tl::unexpected(before.error());
     StepResult done =
         in_directory([this] { return swap_.commit().and_then([this] { return swap_.open(); }); });
-    if (const auto before = text_of_file(file_before_restore()); done && before && !is_local())
-      done = put_config(beside_file("previous"), *before);
+    if (done && *before && !is_local()) done = put_config(beside_file("previous"), **before);
     if (done) open_stored(swap_.old_folder());
     return done.and_then([this] { return drop_file(file_before_restore()); });
   }

@@ -96,8 +96,9 @@ SetupResult<std::optional<RestoreRecord>> RestoreRecord::of(const ClusterFolder&
     return bad_usage((folder.path / Pending::kFile).string() +
                      ": the table [restore] is incomplete; undo the edit of that file");
   }
-  const auto json = nlohmann::json::parse(
-      read_setup_file(folder.path / kLastRestoreFile).value_or("{}"), nullptr, false);
+  const auto text = read_optional_file(folder.path / kLastRestoreFile);
+  if (!text) return tl::unexpected(text.error());
+  const auto json = nlohmann::json::parse(text->value_or("{}"), nullptr, false);
   RecordFields fields;
   for (const auto& item : json.items())
     if (item.value().is_string()) fields[item.key()] = item.value().get<std::string>();

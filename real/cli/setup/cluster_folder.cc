@@ -172,6 +172,11 @@ SetupResult<ClusterFolder> ClusterFolder::read(const std::string& path) {
   if (!holders) return tl::unexpected(holders.error());
   auto pending = Pending::read(path);
   if (!pending) return tl::unexpected(pending.error());
+  // Those who read these files later would take one that cannot be read for an empty one.
+  for (const char* const name : {kRevokedFile, kFurtherNamesFile}) {
+    if (const auto text = read_optional_file(fs::path(path) / name); !text)
+      return tl::unexpected(text.error());
+  }
   ClusterFolder folder{path, std::move(*holders), std::move(*pending)};
   const real::Config& first = folder.holders.front().config;
   for (const Holder& holder : folder.holders) {

@@ -3,6 +3,7 @@
 // Writes configurations, certificates and keys so that a failure loses nothing.
 
 #include <filesystem>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -54,6 +55,9 @@ class FolderLock {
 
 // Reads a configuration or a PEM file.
 SetupResult<std::string> read_setup_file(const std::filesystem::path& path);
+
+// Returns nullopt only if the file does not exist.  A file that cannot be read is an error.
+SetupResult<std::optional<std::string>> read_optional_file(const std::filesystem::path& path);
 
 // Creates `folder` with these files, whose paths are relative to it.  Fails with kForeign if the
 // folder exists.  The folder appears only when it is complete.

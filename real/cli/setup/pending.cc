@@ -88,7 +88,9 @@ Pending pending_by_old_marks(const fs::path& folder) {
     // The members of a restored cluster begin with a backup, and never with an empty log.
     if (mark.filename() == ".restore") pending.first_start = false;
     if (mark.filename() != ".replaced-keys") continue;
-    std::istringstream lines(read_setup_file(mark).value_or(""));
+    const auto keys = read_optional_file(mark);
+    if (!keys) return tl::unexpected(keys.error());
+    std::istringstream lines(keys->value_or(""));
     for (std::string key; lines >> key;)
       pending.revoke[key] = mark.parent_path().filename();
   }

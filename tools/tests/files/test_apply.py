@@ -73,6 +73,12 @@ def test_a_new_client_gets_no_secret_of_a_member(site):
     site.must(f"holdfast read --config t/client-audit {WAIT}")
 
 
+def test_revocations_that_cannot_be_read_are_not_taken_for_none(site):
+    site.write(ONE_FILE)
+    site.must("ln -s revoked t/authorities/revoked")
+    site.fails(APPLY, 10, "authorities/revoked: cannot be read")
+
+
 def test_an_edit_of_the_roles_is_refused(site):
     site.running(ONE_FILE)
     site.must("sed -i 's/^append = .*/append = []/' t/member?/*.toml")

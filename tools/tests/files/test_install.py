@@ -255,6 +255,15 @@ def test_a_service_gets_its_program_and_keeps_its_drop_in(host):
     assert not drop_in.exists() and "--verify" in own.read_text()
 
 
+@contextlib.contextmanager
+def unreadable(file):
+    """Not even root can read a link to itself."""
+    aside = file.rename(file.with_name("aside"))
+    file.symlink_to(file.name)
+    yield
+    aside.replace(file)
+
+
 def test_steps_of_a_restore(host):
     host.new_cluster("--no-tls")
     host.found()
@@ -282,10 +291,17 @@ def test_steps_of_a_restore(host):
     assert not list(host.data(1).glob("restoring*"))
     step("stage", backup)
     assert "stored" in step("stop") and host.calls() == []
+    for file in (host.installed(1), host.data(1) / "restoring/identity"):
+        with unreadable(file):
+            assert "error" in step("swap", code=10 if file == host.installed(1) else 4)
     step("swap")
     step("install")
     assert "stored" in step("stop")
+    with unreadable(host.data(1) / "identity"):
+        assert "cannot be read" in step("discard", code=10)["error"]
     step("discard")
+    with unreadable(host.installed(1).with_suffix(f".toml.before-{new}")):
+        assert "cannot be read" in step("put-back", code=10)["error"]
     refusal = host.run("holdfastd", "--config", host.installed(1), code=4)
     assert "a restore did not finish" in refusal
     assert "a restore did not finish" in host.install(1, code=4)
