@@ -81,7 +81,7 @@ std::vector<fs::path> old_marks_in(const fs::path& folder) {
   return marks;
 }
 
-Pending pending_by_old_marks(const fs::path& folder) {
+SetupResult<Pending> pending_by_old_marks(const fs::path& folder) {
   Pending pending;
   for (const fs::path& mark : old_marks_in(folder)) {
     if (mark.filename() == ".to-prepare") pending.first_start = true;
