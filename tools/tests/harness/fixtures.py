@@ -2,6 +2,7 @@
 
 import dataclasses
 import pathlib
+import shutil
 import subprocess
 from collections.abc import Callable, Iterator
 
@@ -84,6 +85,16 @@ class Simulator:
 
 
 @pytest.fixture
-def simulator(programs: pathlib.Path, tmp_path: pathlib.Path) -> Simulator:
-    """Calls holdfast-sim in an empty folder."""
-    return Simulator(programs / "holdfast-sim", tmp_path)
+def simulator(programs: pathlib.Path, tmp_path: pathlib.Path,
+              request: pytest.FixtureRequest) -> Iterator[Simulator]:
+    """Calls holdfast-sim in an empty folder.
+
+    After a failure, the build folder gets a copy, because the next runs of pytest remove this one.
+    """
+    failed_before = request.session.testsfailed
+    yield Simulator(programs / "holdfast-sim", tmp_path)
+    if request.session.testsfailed > failed_before:
+        kept = programs.parent / "failed" / tmp_path.name
+        shutil.rmtree(kept, ignore_errors=True)
+        shutil.copytree(tmp_path, kept, symlinks=True)
+        print(f"the files for a replay are in {kept}")

@@ -1,6 +1,6 @@
 """The shipped holdfastd and holdfast under seeds (holdfast.toml, install.toml, restore.toml).
 
-The certificates are new each time.  To replay a failure, use the folder that pytest has kept."""
+The certificates are new each time.  To replay a failure, use the folder that the test names."""
 
 import datetime
 import json
