@@ -36,11 +36,19 @@ _OF_GCC = re.compile(r" -Winvalid-pch| -include \S+/cmake_pch\.hxx| --param=\S+|
 _HUGE_PAGES = {"GLIBC_TUNABLES": "glibc.malloc.hugetlb=1"}
 
 
+@functools.cache
+def _gcc_folder(compiler):
+    """By itself, clang takes the standard library of the system's GCC, which may be too old."""
+    library = subprocess.check_output([compiler, "-print-libgcc-file-name"], text=True)
+    return pathlib.Path(library.strip()).resolve().parent
+
+
 def _units(tree, database):
     """{compiled file: (its command, our sources in it)}, without generated code.  Writes COMMANDS for clang-tidy."""
     units = {}
     for entry in database:
-        entry["command"] = _OF_GCC.sub("", entry["command"])
+        compiler, _, flags = _OF_GCC.sub("", entry["command"]).partition(" ")
+        entry["command"] = f"{compiler} --gcc-install-dir={_gcc_folder(compiler)} {flags}"
         paths = [file.removeprefix(f"{tree.root}/") for file in together.sources_of(entry)]
         if ours := [path for path in paths if path in tree.files]:
             units.setdefault(entry["file"], (entry["command"], ours))
