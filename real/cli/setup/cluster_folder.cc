@@ -172,12 +172,13 @@ SetupResult<ClusterFolder> ClusterFolder::read(const std::string& path) {
   if (!holders) return tl::unexpected(holders.error());
   auto pending = Pending::read(path);
   if (!pending) return tl::unexpected(pending.error());
-  // Those who read these files later would take one that cannot be read for an empty one.
-  for (const char* const name : {kRevokedFile, kFurtherNamesFile}) {
-    if (const auto text = read_optional_file(fs::path(path) / name); !text)
-      return tl::unexpected(text.error());
-  }
   ClusterFolder folder{path, std::move(*holders), std::move(*pending)};
+  for (const auto& [name, text] : {std::pair(kRevokedFile, &folder.revoked_text),
+                                   std::pair(kFurtherNamesFile, &folder.further_names_text)}) {
+    const auto found = read_optional_file(folder.path / name);
+    if (!found) return tl::unexpected(found.error());
+    *text = found->value_or("");
+  }
   const real::Config& first = folder.holders.front().config;
   for (const Holder& holder : folder.holders) {
     // A restore rewrites the files one by one.
@@ -312,7 +313,7 @@ SetupResult<const Holder*> ClusterFolder::find(const std::string& name) const {
 
 KeyNames ClusterFolder::revoked_keys() const {
   KeyNames keys = access ? access->revoked : KeyNames();
-  std::istringstream lines(access ? "" : read_setup_file(path / kRevokedFile).value_or(""));
+  std::istringstream lines(access ? "" : revoked_text);
   for (std::string key; lines >> key;)
     if (real::is_key_fingerprint(key)) keys.try_emplace(key);
   keys.insert(pending.revoke.begin(), pending.revoke.end());
@@ -342,7 +343,7 @@ real::ClientResult<real::Branch> ClusterFolder::inspect(const Holder& machine) c
 }
 
 std::vector<std::string> ClusterFolder::names_for(const std::string& host) const {
-  std::istringstream lines(read_setup_file(path / kFurtherNamesFile).value_or(""));
+  std::istringstream lines(further_names_text);
   std::vector<std::string> names{host};
   for (std::string name; lines >> name;)
     names.push_back(name);

@@ -65,6 +65,9 @@ struct ClusterFolder {
   // Members, listeners, clients.  At least one is a machine.
   std::vector<Holder> holders;
   Pending pending = {};
+  // The files with the revoked keys and with the members' further names; empty if they are absent.
+  std::string revoked_text = {};
+  std::string further_names_text = {};
 
   // The following fields are what open() has heard.
 

@@ -183,7 +183,8 @@ SetupResult<void> write_pem_texts(const real::Config& config, const PemTexts& te
   bool changes_inside = false;
   for (const auto& [key, pem] : pems_named_in(config)) {
     const std::string& wanted = texts.at(key);
-    if (wanted == pem.read().value_or("")) continue;
+    // An empty text is one that could not be read, and must not replace the file.
+    if (wanted.empty() || wanted == pem.read().value_or("")) continue;
     changes_inside |= pem.is_inside();
     if (pem.is_inside()) {
       text.set_pem(key, wanted);

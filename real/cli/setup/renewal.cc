@@ -91,7 +91,9 @@ class Renewal {
     File file{folder_.authority_file(kind), ""};
     const auto renewed = old->renewed();
     if (!renewed) return bad_usage(file.path.string() + ": " + renewed.error());
-    file.text = read_setup_file(file.path).value_or("");
+    const auto present = read_setup_file(file.path);
+    if (!present) return tl::unexpected(present.error());
+    file.text = *present;
     std::vector<std::string*> copies{&file.text};
     for (auto& [holder, texts] : texts_) {
       for (auto& [key, text] : texts)

@@ -291,9 +291,11 @@ def test_steps_of_a_restore(host):
     assert not list(host.data(1).glob("restoring*"))
     step("stage", backup)
     assert "stored" in step("stop") and host.calls() == []
-    for file in (host.installed(1), host.data(1) / "restoring/identity"):
-        with unreadable(file):
-            assert "error" in step("swap", code=10 if file == host.installed(1) else 4)
+    with unreadable(host.installed(1)):
+        assert "cannot be read" in step("swap", code=10)["error"]
+    with unreadable(host.data(1) / "restoring/identity"):
+        assert "cannot be read" in step("stage", backup, code=10)["error"]
+        assert "not staged" in step("swap", code=4)["error"]
     step("swap")
     step("install")
     assert "stored" in step("stop")
