@@ -137,6 +137,7 @@ Json later_fields(const Metadata& metadata) {
   for (const char byte : metadata.founding.bytes())
     founding += fmt::format("{:02x}", static_cast<unsigned char>(byte));
   if (!founding.empty()) json["founding"] = founding;
+  if (metadata.founder_number != 0) json["founder_number"] = metadata.founder_number;
   for (const Interval& lost : metadata.lost.list())
     json["lost"].push_back({{"first", lost.first.value}, {"last", lost.last.value}});
   return json;

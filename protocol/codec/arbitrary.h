@@ -144,6 +144,7 @@ inline Metadata pick_metadata() {
   metadata.settled = {{pick_number()}, pick_position()};
   metadata.known = pick_incarnations();
   metadata.founding = pick_founding();
+  metadata.founder_number = static_cast<std::uint32_t>(pick_number());
   while (pick_bool())
     metadata.lost.add(pick_position());
   return metadata;

@@ -278,6 +278,7 @@ bool Parser::metadata(const log::Metadata& in, Metadata& out) {
   if (!boots(in.boots(), "metadata", out.boots) || !voter_marks(in.marks(), "metadata", out.marks))
     return false;
   if (!founding(in.founding(), "metadata", out.founding)) return false;
+  out.founder_number = in.founder_number();
   if (!intervals(in.lost(), "metadata.lost", out.lost)) return false;
   out.settled.ballot = {in.settled_ballot()};
   if (!position(in.settled_upto(), "metadata", "settled_upto", out.settled.upto)) return false;

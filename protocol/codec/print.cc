@@ -425,6 +425,7 @@ void print(const Metadata& metadata, log::Metadata& out) {
   print_boots(metadata.boots, out);
   print_marks(metadata.marks, out);
   if (!metadata.founding.empty()) out.set_founding(metadata.founding.bytes());
+  if (metadata.founder_number != 0) out.set_founder_number(metadata.founder_number);
   for (const Interval& lost : metadata.lost.list()) {
     out.add_lost(lost.first.value);
     out.add_lost(lost.last.value);

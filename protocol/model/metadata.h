@@ -76,6 +76,9 @@ struct Metadata {
 
   // Empty if the log began without a member list.
   Founding founding{};
+  // While the status is STARTING: the number that this founder will add to the founding.  It is
+  // durable before any frame carries it, so that no crash can give the founder a second one.
+  std::uint32_t founder_number = 0;
 
   // The positions that were learned here, but whose records were then destroyed by damage.  A
   // position in this set is no longer lost once it is learned again or truncated

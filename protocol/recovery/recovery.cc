@@ -36,8 +36,8 @@ bool is_unused(const Members& members) {
 }
 
 // Adds this founder's random number to the founding (protocol/model/founding.h).
-void draw_founding(const Proposer::Wiring& w) {
-  const auto number = static_cast<std::uint32_t>(w.ports.random.draw(RandomStream::kBootNonce));
+void join_founding(const Proposer::Wiring& w) {
+  const std::uint32_t number = w.replica.image().metadata().founder_number;
   w.replica.hear_founding({w.options.self, number, w.options.membership.founders().quorum()});
 }
 
@@ -342,7 +342,7 @@ void Recovery::attend_first_start() {
   // member has lost may then have voted, so the member must recover.
   if (starting && voting > 0 && !outnumbered()) {
     w_.ports.tracer.reach(Point::kVotingFollows);
-    if (w_.members.list()) draw_founding(w_);
+    if (w_.members.list()) join_founding(w_);
     w_.replica.become_voting();
     return;
   }
@@ -359,13 +359,14 @@ void Recovery::attend_first_start() {
     w_.ports.tracer.reach(Point::kVotingFirst);
     // The member list is stored no later than the status VOTING.  Otherwise a crash could leave a
     // voter without a list, which would look like a log of an older release.
-    draw_founding(w_);
+    join_founding(w_);
     w_.replica.take_over(founding_list(w_.options.membership));
     w_.replica.become_voting();
     return;
   }
   if (first_start && !starting && confirm_all_empty(heard)) {
-    w_.replica.become_starting();
+    w_.replica.become_starting(
+        static_cast<std::uint32_t>(w_.ports.random.draw(RandomStream::kBootNonce)));
     return;
   }
   if (first_start || (starting && nobody)) {

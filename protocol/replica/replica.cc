@@ -707,6 +707,7 @@ void Replica::when_durable(std::function<void()> then) {
 // leave before this fiber runs again, and that vote must carry them.
 void Replica::enter(Status status) {
   image_.metadata().status = status;
+  if (status != Status::kStarting) image_.metadata().founder_number = 0;
   commits_.stage(image_.metadata());
   membership_.record_known();
   peers_.set_known(image_.metadata().known);
@@ -718,8 +719,9 @@ void Replica::enter(Status status) {
   progress_.notify_all();
 }
 
-void Replica::become_starting() {
+void Replica::become_starting(std::uint32_t founder_number) {
   HOLDFAST_REQUIRE(image_.metadata().status == Status::kEmpty);
+  image_.metadata().founder_number = founder_number;
   enter(Status::kStarting);
 }
 

@@ -253,7 +253,7 @@ class Replica {
   //
   // These two are the steps of a log's first initialisation: from EMPTY to STARTING, and on to
   // VOTING.
-  void become_starting();
+  void become_starting(std::uint32_t founder_number);
   void become_voting();
   // Starts or restarts recovery, with `incarnation` as the directory's incarnation number.
   // Requires: `incarnation` is not below the present one.

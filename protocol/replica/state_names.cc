@@ -99,6 +99,7 @@ void add_to(StateHash& hash, const Metadata& metadata) {
   }
   add_to(hash, metadata.marks);
   if (!metadata.founding.empty()) hash.add(metadata.founding.bytes());
+  if (metadata.founder_number != 0) hash.add(std::uint64_t{metadata.founder_number});
   for (const Interval& lost : metadata.lost.list()) {
     hash.add(lost.first);
     hash.add(lost.last);
