@@ -1,5 +1,6 @@
 #include "storage/repair/crashed_state.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -7,6 +8,7 @@
 #include "storage/damage_note.h"
 #include "storage/files/file_checks.h"
 #include "storage/files/overlay_env.h"
+#include "storage/files/synced_file.h"
 #include "storage/record_cursor.h"
 #include "storage/repair/held_database.h"
 
@@ -62,6 +64,11 @@ StoreResult<bool> save_crashed_state(leveldb::Env& env, const std::string& path)
     return false;
   }
   StateFile file{std::move(found.outline.state), std::move(found.files), found.log_bytes};
+  // After a failed sync, the cache shows bytes that the disk may never get.  Their loss in a power
+  // failure is no damage.
+  const Synced synced = read_synced(env, path);
+  for (auto& [log, bytes] : file.log_bytes)
+    bytes = std::min(bytes, synced.bytes_of(log));
   file.state.unlearned.clear();
   for (auto& [position, action] : found.records)
     file.state.unlearned.push_back(std::move(action));
