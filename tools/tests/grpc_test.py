@@ -198,7 +198,11 @@ def test_too_much(clients):
     # attempt is repeated.
     for _ in range(5):
         leader = clients.coordinator()
+        # A member that runs may finish each stream before this slower program sends the next.
+        clients.cluster.processes[leader].send_signal(signal.SIGSTOP)
         streams = [clients.stubs[leader].AppendStream(iter([request]), timeout=PATIENCE) for _ in range(10)]
+        time.sleep(0.3)
+        clients.cluster.processes[leader].send_signal(signal.SIGCONT)
         results = [result for stream in streams for response in stream for result in response.results]
         kinds = {result.failure.kind for result in results if result.HasField("failure")}
         if kinds == {"overloaded"}:
