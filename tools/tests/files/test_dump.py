@@ -32,7 +32,8 @@ METADATA = {
     "upstreams": ["one:1", "two\x1b\n:2"], "confirmed_format": 3, "count": 60,
     "watermarks": [{"member": 2, "incarnation": 61, "promised": 62, "end": 63}],
     "boots": [{"nonce": 64, "opened_at": 5}], "founding": b"\x02\x01\xab\xcd\xef",
-    "marks": [{"member": 2, "life": 65, "boot": 66, "count": 67}], "lost": [68, 69]}
+    "marks": [{"member": 2, "life": 65, "boot": 66, "count": 67}], "lost": [68, 69],
+    "founder_number": 70}
 VALUES = [
     {"type": "NOP", "nop": {"tombstone": True, "begin_at": SHIFT + 3}},
     {"type": "NOP", "nop": {"list": LIST}},
