@@ -93,7 +93,11 @@ const char* difference_of(const Scanned& summarized, const Restorer& all) {
   const Restored& one = summarized.restored;
   const Restored other = all.take(all.metadata().value_or(Metadata()));
   if (one.metadata != other.metadata) return "the metadata";
-  if (one.begin != other.begin) return "the beginning";
+  // If a truncation to position 0 is lost, only the summary names it, because no position before
+  // the beginning can take a tombstone.
+  const bool is_lost = one.begin.position == Position{} && other.begin.position == Position{} &&
+                       one.begin.made_at && one.metadata.lost.contains(*one.begin.made_at);
+  if (one.begin != other.begin && !is_lost) return "the beginning";
   if (one.first != other.first || one.end != other.end) return "the first or the last position";
   if (one.learned != other.learned) return "the learned positions";
   const auto outline = [](const Action& a) {
