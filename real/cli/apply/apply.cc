@@ -85,7 +85,7 @@ class Application {
 
   const Holder& holder(const std::string& name) const { return **folder_.find(name); }
 
-  static Machine machine_of(const Holder& one) { return Machine(one.config, one.program()); }
+  static Machine machine_of(const Holder& one) { return Machine(one.config, one.program); }
 
   SetupResult<void> check_machines() {
     if (auto known = check_machine_names(folder_, options_); !known) return known;

@@ -134,7 +134,7 @@ class Installation {
   StepResult look_around() {
     if (auto read = read_installed(); !read) return read;
     if (installed_) report_.file = real::without_pem_texts(installed_->text);
-    report_.has_program = !drop_in_command().empty();
+    if (auto read = read_drop_ins(); !read) return read;
     const ActingAs member(account_);
     const std::string identity = directory_ + "/identity";
     if (std::error_code ignored; fs::is_other(identity, ignored))
@@ -236,16 +236,20 @@ class Installation {
 
   fs::path drop_ins() const { return request_.units / (process_.unit() + ".service.d"); }
 
-  std::vector<std::string> drop_in_command() const {
+  StepResult read_drop_ins() {
     if (is_local()) return {};
-    const auto own = command_in(drop_ins());
-    return own.empty() ? command_in(request_.units / "holdfastd@.service.d") : own;
+    auto words = command_in(drop_ins());
+    if (words && words->empty()) words = command_in(request_.units / "holdfastd@.service.d");
+    if (!words) return tl::unexpected(words.error());
+    drop_in_command_ = std::move(*words);
+    report_.has_program = !drop_in_command_.empty();
+    return {};
   }
 
   // Returns the command with which a service's program checks `file`, or none if that is unknown.
   std::vector<std::string> check_command(const std::string& file) const {
     std::vector<std::string> words;
-    if (request_.supervisor == Supervisor::kSystemd) words = drop_in_command();
+    if (request_.supervisor == Supervisor::kSystemd) words = drop_in_command_;
     const auto flag = std::ranges::find(words, "--config");
     // Only systemd can interpret quotes, variables and the like.
     const auto is_plain = [](const std::string& word) {
@@ -596,6 +600,8 @@ class Installation {
   // The machine's present file, and its meaning if it is valid.
   std::optional<std::string> installed_text_;
   std::optional<real::Config> installed_;
+  // The command that the present drop-ins give the unit, if any.
+  std::vector<std::string> drop_in_command_;
   // The plan: what a running member needs, and which files are to be written.
   Need need_ = Need::kNothing;
   bool is_file_new_ = false;

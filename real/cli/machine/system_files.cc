@@ -1,7 +1,6 @@
 #include "real/cli/machine/system_files.h"
 
 #include <cerrno>
-#include <fstream>
 #include <iterator>
 #include <optional>
 #include <set>
@@ -207,14 +206,18 @@ SetupResult<void> drop_file(const fs::path& path) {
   return result_of_write(real::machine_files().sync_directory(path.parent_path()), path);
 }
 
-std::vector<std::string> command_in(const fs::path& folder) {
+SetupResult<std::vector<std::string>> command_in(const fs::path& folder) {
   std::set<fs::path> files;
   std::error_code error;
   for (fs::directory_iterator at(folder, error), end; !error && at != end; at.increment(error))
     if (at->path().extension() == ".conf") files.insert(at->path());
+  if (error && error != std::errc::no_such_file_or_directory)
+    return tl::unexpected(unreadable(folder, error.value()));
   std::vector<std::string> words;
   for (const fs::path& file : files) {
-    std::ifstream lines(file);
+    const auto text = read_optional_file(file);
+    if (!text) return tl::unexpected(text.error());
+    std::istringstream lines(text->value_or(""));
     for (std::string line; std::getline(lines >> std::ws, line);) {
       if (!line.starts_with("ExecStart=") && !line.starts_with("ExecStart ")) continue;
       std::istringstream command(line.substr(line.find('=') + 1));

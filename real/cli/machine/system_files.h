@@ -65,6 +65,6 @@ SetupResult<void> put_empty_file(const std::filesystem::path& path);
 SetupResult<void> drop_file(const std::filesystem::path& path);
 
 // Returns the words of the command that the drop-ins in `folder` give their systemd unit, if any.
-std::vector<std::string> command_in(const std::filesystem::path& folder);
+SetupResult<std::vector<std::string>> command_in(const std::filesystem::path& folder);
 
 }  // namespace holdfast::tools

@@ -117,7 +117,7 @@ class RestorePlanner {
     record_.skipped = {options_.apply.skip.begin(), options_.apply.skip.end()};
     for (const Holder& holder : folder_.holders) {
       if (!holder.is_machine() || record_.skipped.contains(holder.name)) continue;
-      Machine machine(holder.config, holder.program());
+      Machine machine(holder.config, holder.program);
       seen_.emplace(holder.name, machine.look({record_.old_cluster, record_.new_cluster}));
     }
     return {};
@@ -315,7 +315,7 @@ class RestorePlanner {
                       fmt::join(edits, ", ")));
     }
     const Machine machine(holder.config);
-    if (source_.backup.is_of_service && !seen->has_program && holder.program().empty()) {
+    if (source_.backup.is_of_service && !seen->has_program && holder.program.empty()) {
       return bad_usage("the log belongs to a service; write the path of its program into " +
                        (folder_.path / holder.name / Holder::kProgramFile).string());
     }

@@ -129,7 +129,7 @@ class RestoreRun {
       const auto config = real::parse_config(file->text, file->path);
       if (!config) return bad_usage(config.error().front().to_text());
       targets_.push_back({holder,
-                          Machine(*config, holder.program()),
+                          Machine(*config, holder.program),
                           {found->second, record_.new_cluster},
                           record_.seats.contains(holder.name),
                           is_left_out});

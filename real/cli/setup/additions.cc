@@ -136,7 +136,7 @@ std::string problem_of_new_machine(const NewMachineArguments& given, const Clust
     return fmt::format(
         "{} and {} cannot call each other: only one of them is on loopback", given.host, other);
   }
-  if (folder.runs_service && given.program.empty() && folder.model().program().empty()) {
+  if (folder.runs_service && given.program.empty() && folder.model().program.empty()) {
     return "this cluster runs a service, so the new machine needs its program; add --program with "
            "its path on that machine";
   }
@@ -252,7 +252,7 @@ SetupResult<std::string> write_new_machine(ClusterFolder& folder,
                model.tls && model.tls->pems.key.is_inside() ? PemForm::kInside : PemForm::kBeside);
   if (!files) return tl::unexpected(files.error());
   const std::string program =
-      arguments.program.empty() ? folder.model().program() : arguments.program;
+      arguments.program.empty() ? folder.model().program : arguments.program;
   if (!program.empty()) files->push_back(program_file("", program));
   if (kind == "member") folder.pending.joining[kind + number] = arguments.replaces;
   return folder.save()

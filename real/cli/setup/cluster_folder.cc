@@ -34,7 +34,10 @@ SetupResult<std::vector<Holder>> read_holders(const fs::path& folder) {
     if (!config) return bad_usage(config.error().front().to_text());
     if (std::ranges::count(holders, name, &Holder::name) != 0)
       return bad_usage((folder / name).string() + " has several configurations; keep only one");
-    holders.push_back({name, std::move(*config)});
+    const auto program = read_optional_file(folder / name / Holder::kProgramFile);
+    if (!program) return tl::unexpected(program.error());
+    const std::string lines = program->value_or("");
+    holders.push_back({name, std::move(*config), lines.substr(0, lines.find('\n'))});
   }
   if (error) return bad_usage(folder.string() + ": cannot be read: " + error.message());
   std::ranges::sort(holders, {}, [](const Holder& one) {
@@ -154,12 +157,6 @@ unsigned Holder::number_as(const std::string& prefix) const {
   if (name.starts_with(prefix))
     std::from_chars(name.data() + prefix.size(), name.data() + name.size(), number);
   return number;
-}
-
-std::string Holder::program() const {
-  const std::string text =
-      read_setup_file(fs::path(config.file).replace_filename(kProgramFile)).value_or("");
-  return text.substr(0, text.find('\n'));
 }
 
 std::optional<real::Peer> Holder::certificate() const {

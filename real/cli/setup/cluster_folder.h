@@ -24,6 +24,8 @@ struct Holder {
   // Such as member1, listener1, client or client-shop.
   std::string name;
   real::Config config;
+  // The path of the service's program on the machine, or "" if the folder names none.
+  std::string program;
   // The machine's id in the present list; 0 if it is not listed, or if the cluster does not answer.
   NodeId listed_as = {};
 
@@ -36,9 +38,6 @@ struct Holder {
 
   bool is_listener() const { return name.starts_with("listener") && listed_as == NodeId{}; }
 
-  // Returns the path of the service's program on the machine, or "" if the folder names none.
-  std::string program() const;
-
   // Returns the name and the key in its certificate, or nullopt without a readable one.
   std::optional<real::Peer> certificate() const;
 
@@ -46,7 +45,7 @@ struct Holder {
   unsigned number_as(const std::string& prefix) const;
 };
 
-// Returns the file in the machine's `folder` from which Holder::program() reads `program`.
+// Returns the file in the machine's `folder` from which Holder::program is read.
 File program_file(const std::filesystem::path& folder, const std::string& program);
 
 // This file has a line for each name that the machines' certificates have besides their hosts.

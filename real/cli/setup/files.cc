@@ -103,16 +103,19 @@ SetupResult<std::string> read_setup_file(const fs::path& path) {
   return std::move(*text);
 }
 
+SetupError unreadable(const fs::path& path, int code) {
+  return {path.string() + ": cannot be read: " + real::read_problem(code, kSetupFileBytesMax) +
+              "; check the file's owner and the disk, and repeat the command",
+          ExitCode::kStorage};
+}
+
 SetupResult<std::optional<std::string>> read_optional_file(const fs::path& path) {
   const real::Descriptor file = real::open_descriptor(path, O_RDONLY);
   if (!file.is_open() && (errno == ENOENT || errno == ENOTDIR)) return std::nullopt;
   auto text =
       file.is_open() ? real::read_to_end(file.get(), kSetupFileBytesMax) : tl::unexpected(errno);
   if (text) return std::move(*text);
-  return tl::unexpected(SetupError{
-      path.string() + ": cannot be read: " + real::read_problem(text.error(), kSetupFileBytesMax) +
-          "; check the file's owner and the disk, and repeat the command",
-      ExitCode::kStorage});
+  return tl::unexpected(unreadable(path, text.error()));
 }
 
 SetupResult<void> create_folder(const fs::path& folder, const std::vector<File>& files) {

@@ -56,6 +56,9 @@ class FolderLock {
 // Reads a configuration or a PEM file.
 SetupResult<std::string> read_setup_file(const std::filesystem::path& path);
 
+// The error for a file or a folder whose reading has failed with the errno `code`.
+SetupError unreadable(const std::filesystem::path& path, int code);
+
 // Returns nullopt only if the file does not exist.  A file that cannot be read is an error.
 SetupResult<std::optional<std::string>> read_optional_file(const std::filesystem::path& path);
 

@@ -79,6 +79,12 @@ def test_revocations_that_cannot_be_read_are_not_taken_for_none(site):
     site.fails(APPLY, 10, "authorities/revoked: cannot be read")
 
 
+def test_a_program_that_cannot_be_read_is_not_taken_for_none(site):
+    site.write(ONE_FILE)
+    site.must("ln -s program t/member1/program")
+    site.fails(APPLY, 10, "member1/program: cannot be read")
+
+
 def test_an_edit_of_the_roles_is_refused(site):
     site.running(ONE_FILE)
     site.must("sed -i 's/^append = .*/append = []/' t/member?/*.toml")

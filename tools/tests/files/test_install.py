@@ -253,6 +253,10 @@ def test_a_service_gets_its_program_and_keeps_its_drop_in(host):
     own.write_text(own.read_text().replace("--config", "--verify --config"))
     assert "nothing to do" in host.install(1, "--program", program)
     assert not drop_in.exists() and "--verify" in own.read_text()
+    for hidden in (own, own.parent):
+        with unreadable(hidden):
+            said = host.install(1, "--program", program, code=10)
+        assert f"{hidden}: cannot be read" in said and not drop_in.exists()
 
 
 @contextlib.contextmanager
@@ -261,7 +265,8 @@ def unreadable(file):
     aside = file.rename(file.with_name("aside"))
     file.symlink_to(file.name)
     yield
-    aside.replace(file)
+    file.unlink()
+    aside.rename(file)
 
 
 def test_steps_of_a_restore(host):
