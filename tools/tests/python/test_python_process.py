@@ -29,29 +29,39 @@ if __name__ == "__main__":
 
 
 @pytest.fixture
-def program(cluster, tmp_path):
+def environment(cluster):
+    return {"PYTHONPATH": str(pathlib.Path(holdfast.__file__).parents[1]),
+            "HOLDFAST_CONFIG": str(cluster.client_config)}
+
+
+@pytest.fixture
+def program(environment, tmp_path):
     """Runs code after HEAD in a process of its own, and returns what it has printed."""
     def run(code):
         file = tmp_path / "program.py"
         file.write_text(HEAD + textwrap.indent(textwrap.dedent(code), "    "))
         done = subprocess.run([sys.executable, "-B", file], text=True, capture_output=True,
-                              timeout=3 * PATIENCE,
-                              env={"PYTHONPATH": str(pathlib.Path(holdfast.__file__).parents[1]),
-                                   "HOLDFAST_CONFIG": str(cluster.client_config)})
+                              timeout=3 * PATIENCE, env=environment)
         assert done.returncode == 0 and "Traceback" not in done.stderr, done.stderr
         return done.stdout
     return run
 
 
 @pytest.fixture
-def late_fork(cluster):
-    """Some builds of grpcio hang in any fork beside a channel (issue 31885 of gRPC)."""
+def late_fork(cluster, environment):
+    """gRPC's own handler for a fork can deadlock on a busy machine, so it is switched off.
+
+    Some builds of grpcio hang in any fork beside a channel (issue 31885 of gRPC).
+    """
+    environment["GRPC_ENABLE_FORK_SUPPORT"] = "0"
     code = f"""if True:
-        import grpc, os
+        import grpc, os, signal
+        signal.alarm({PATIENCE})
         channel = grpc.insecure_channel("{cluster.grpc_addresses()[0]}")
         channel.unary_unary("/holdfast.v1.Log/Status")(b"", wait_for_ready=True)
         os.fork() or os._exit(0)"""
-    with subprocess.Popen([sys.executable, "-c", code], stderr=subprocess.PIPE) as probe:
+    with subprocess.Popen([sys.executable, "-c", code], env=environment,
+                          stderr=subprocess.PIPE) as probe:
         hangs = any(b"to idle before forking" in line for line in probe.stderr)
         probe.kill()
     if hangs:
