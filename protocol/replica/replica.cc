@@ -722,6 +722,8 @@ void Replica::enter(Status status) {
 void Replica::become_starting(std::uint32_t founder_number) {
   HOLDFAST_REQUIRE(image_.metadata().status == Status::kEmpty);
   image_.metadata().founder_number = founder_number;
+  // Only format 5 has that field.  A new log gets this format anyway.
+  image_.metadata().confirmed_format = kFormat5;
   enter(Status::kStarting);
 }
 
