@@ -62,7 +62,8 @@ class DevPackages(unittest.TestCase):
             shutil.copy(ROOT / path, self.root / path)
         (self.root / "tools").mkdir()
         (self.root / "tools/packages.txt").write_text(PACKAGES)
-        shutil.copy(ROOT / "tools/previous_release.txt", self.root / "tools")
+        (self.root / "tools/lint").mkdir()
+        shutil.copy(ROOT / "tools/lint/base.txt", self.root / "tools/lint")
         self.bin = self.root / "bin"
         self.bin.mkdir()
         for name in ("bash", "env", "awk", "dirname", "mkdir", "touch", "tail", "flock", "cmp", "cp", "nproc", "cat", "rm", "sleep", "chmod", "ln"):

@@ -103,7 +103,7 @@ class DevCheck(unittest.TestCase):
         cls.folder = tempfile.TemporaryDirectory()
         cls.scratch = pathlib.Path(cls.folder.name) / "tree"
         cls.scratch.mkdir()
-        for path in ("dev", ".clang-format", ".clang-tidy", "CMakePresets.json", "tools/packages.txt", "tools/previous_release.txt"):
+        for path in ("dev", ".clang-format", ".clang-tidy", "CMakePresets.json", "tools/packages.txt"):
             (cls.scratch / path).parent.mkdir(parents=True, exist_ok=True)
             shutil.copy(ROOT / path, cls.scratch / path)
         for path in ("tools/lint", "tools/cmake"):
