@@ -9,6 +9,7 @@ import os
 import pathlib
 import re
 import subprocess
+import threading
 from collections.abc import Iterable, Iterator
 
 from tree import Finding, Tree
@@ -101,8 +102,10 @@ def check_shellcheck(tree: Tree) -> Iterator[Finding]:
         yield Finding(found["file"], found["line"], f"SC{found['code']}", found["message"])
 
 
-def _check_types(tree: Tree, folder: str, paths: list[str]) -> list[Finding]:
-    run = _run(tree, ["mypy", "--config-file", _PYTHON_RULES, "--cache-dir", f"{_CACHE}/{folder}",
+def _check_types(tree: Tree, paths: list[str]) -> list[Finding]:
+    # Most of a run goes into the standard library, so each thread keeps its cache for the next.
+    cache = f"{_CACHE}/{threading.current_thread().name}"
+    run = _run(tree, ["mypy", "--config-file", _PYTHON_RULES, "--cache-dir", cache,
                       "--show-error-codes", "--no-error-summary", *paths])
     found = re.findall(r"^(.+?):(\d+): error: (.*?)(?:  \[([\w-]+)\])?$", run.stdout, re.M)
     if run.returncode != 0 and not found:
@@ -116,6 +119,6 @@ def check_mypy(tree: Tree) -> Iterator[Finding]:
     for path in _scripts(tree, ".py"):
         if not path.endswith(TESTS) and not os.path.basename(path).startswith("test_"):
             folders.setdefault(os.path.dirname(path), []).append(path)
-    with concurrent.futures.ThreadPoolExecutor(os.cpu_count() or 1) as pool:
-        for found in pool.map(lambda item: _check_types(tree, *item), folders.items()):
+    with concurrent.futures.ThreadPoolExecutor(os.cpu_count() or 1, "thread") as pool:
+        for found in pool.map(lambda paths: _check_types(tree, paths), folders.values()):
             yield from found
