@@ -43,7 +43,17 @@ void SimNonVoterNetwork::call(ConnectionId line, const std::string& address) {
   NodeId to;
   maybe(std::from_chars(address.data(), address.data() + address.size(), to.value).ptr);
   if (to == self_) return;
-  ends_[line] = {.other = to, .caller = self_, .number = life_ << 32 | line.value};
+  open(line, {.other = to, .caller = self_, .number = life_ << 32 | line.value});
+}
+
+void SimNonVoterNetwork::open(ConnectionId line, const End& end) {
+  ends_[line] = end;
+  lines_[{end.caller, end.number}] = line;
+}
+
+void SimNonVoterNetwork::hang_up(ConnectionId line) {
+  if (const auto end = ends_.extract(line))
+    lines_.erase({end.mapped().caller, end.mapped().number});
 }
 
 void SimNonVoterNetwork::send(ConnectionId line, Frame frame) {
@@ -78,44 +88,26 @@ std::optional<std::string_view> SimNonVoterNetwork::payload_of(std::string_view 
 bool SimNonVoterNetwork::is_over(const Frame& frame) const {
   HOLDFAST_REQUIRE(carries(frame), frame->size());
   const Head head = head_of(*frame);
-  return head.caller == self_.value && find({head.caller}, head.number) == ends_.end();
-}
-
-// A node is not told when a caller hangs up, so a caller that keeps trying leaves thousands of
-// entries in `ends_`.  The entries in use are among the newest or the oldest, so the search begins
-// at both ends.
-std::map<ConnectionId, SimNonVoterNetwork::End>::const_iterator SimNonVoterNetwork::find(
-    NodeId caller, std::uint64_t number) const {
-  const auto is_it = [&](const End& end) { return end.caller == caller && end.number == number; };
-  for (auto oldest = ends_.begin(), newest = ends_.end(); oldest != newest; ++oldest) {
-    if (is_it(oldest->second)) return oldest;
-    if (--newest == oldest) break;
-    if (is_it(newest->second)) return newest;
-  }
-  return ends_.end();
+  return head.caller == self_.value && !lines_.contains({self_, head.number});
 }
 
 std::optional<SimNonVoterNetwork::Heard> SimNonVoterNetwork::hear(const Frame& frame) {
   if (is_over(frame)) return std::nullopt;
   const Head head = head_of(*frame);
-  auto at = find({head.caller}, head.number);
-  if (at == ends_.end()) {
-    const ConnectionId line{2 * ++answered_};
-    at = ends_
-             .emplace(line,
-                      End{.other = {head.sender}, .caller = {head.caller}, .number = head.number})
-             .first;
+  const std::pair key{NodeId{head.caller}, head.number};
+  if (!lines_.contains(key)) {
+    open(ConnectionId{2 * ++answered_},
+         {.other = {head.sender}, .caller = {head.caller}, .number = head.number});
   }
-  return Heard{at->first, std::make_shared<const std::string>(frame->substr(kHeadBytes))};
+  return Heard{lines_.at(key), std::make_shared<const std::string>(frame->substr(kHeadBytes))};
 }
 
 std::vector<ConnectionId> SimNonVoterNetwork::cut(NodeId node) {
   std::vector<ConnectionId> ended;
-  std::erase_if(ends_, [&](const auto& entry) {
-    if (entry.second.other != node) return false;
-    ended.push_back(entry.first);
-    return true;
-  });
+  for (const auto& [line, end] : ends_)
+    if (end.other == node) ended.push_back(line);
+  for (const ConnectionId line : ended)
+    hang_up(line);
   return ended;
 }
 

@@ -37,7 +37,7 @@ class SimNonVoterNetwork final : public NonVoterNetwork {
   void call(ConnectionId line, const std::string& address) override;
   void send(ConnectionId line, Frame frame) override;
 
-  void hang_up(ConnectionId line) override { ends_.erase(line); }
+  void hang_up(ConnectionId line) override;
 
   // Returns the message wrapped in `frame`, or nullopt if the frame is damaged or does not belong
   // to a non-voter connection.
@@ -77,12 +77,15 @@ class SimNonVoterNetwork final : public NonVoterNetwork {
     std::uint64_t number = 0;
   };
 
-  std::map<ConnectionId, End>::const_iterator find(NodeId caller, std::uint64_t number) const;
+  void open(ConnectionId line, const End& end);
 
   Network& network_;
   NodeId self_;
   std::uint64_t life_;
   std::map<ConnectionId, End> ends_;
+  // Finds an end by its caller and number.  A node is not told when a caller hangs up, so a caller
+  // that keeps trying leaves thousands of ends.
+  std::map<std::pair<NodeId, std::uint64_t>, ConnectionId> lines_;
   std::uint64_t answered_ = 0;
 };
 
