@@ -32,11 +32,12 @@ def check(condition, what, cluster=None, result=None):
 
 def wait_until(condition, what, cluster):
     """Returns the first true result of `condition`."""
-    end = time.monotonic() + PATIENCE
-    while time.monotonic() < end:
+    began = time.monotonic()
+    while (waited := time.monotonic() - began) < PATIENCE:
         if result := condition():
             return result
-        time.sleep(0.05)
+        # Most conditions start a program, and a dozen tests that wait would keep two cores busy.
+        time.sleep(min(0.05 + waited / 10, 0.4))
     check(False, f"{what} within {PATIENCE} s", cluster)
 
 

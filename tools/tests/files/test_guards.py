@@ -20,7 +20,8 @@ def test_a_commit_that_a_copy_has_undone(remote):  # noqa: F811
 
 
 def test_an_old_copy_does_not_bring_its_authorities_back(remote):  # noqa: F811
-    remote.must(f"cp -a t old && {CHANGE} && {CHANGE}")
+    remote.must(f"cp -a t old && {CHANGE}")
+    remote.must(CHANGE)
     files = remote.contents("etc/holdfast/*")
     remote.fails("holdfast apply old --yes", 6, "runs with other authorities")
     remote.must("holdfast apply old member1 --dry-run", "...member1 ...certificates...")

@@ -18,7 +18,7 @@ import ports
 import unpacked
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
-TIMEOUT = 60  # seconds for one command: for a busy machine
+TIMEOUT = 180  # seconds for one command: for a busy machine
 # Commands that change nothing.  A reader repeats them until the cluster has come that far.
 REPEATABLE = re.compile(r"cat |holdfast (status|doctor|read|member list|\w+ show)\b")
 # Bash reports a killed job in the output of whichever command comes next.
