@@ -3,7 +3,7 @@
 makes them again; their counts may then change, but not their endings.
 
 certificates.py [--write] [--quick] [--slow] [--resume] PROGRAM: repeated, each must come out as it was written.  --quick
-leaves out those with more than 100,000 states.  All of --slow take hours: with --resume, what came out is noted in
+leaves out those with more than 20,000 states.  All of --slow take hours: with --resume, what came out is noted in
 build/certificates/repeated.json, and what that says of these very sources is left out.
 certificates.py --engines [--most N] [--only TEXT] [--resume] PROGRAM: those with at most N states (100,000) are gone through
 by the reference as well, which must meet the same states.  build/certificates/engines.json then says so, and --resume leaves
@@ -388,7 +388,7 @@ def main():
                     if arguments.only in path_of(*exploration).name]
     if not explorations:
         parser.error(f"no certificate has '{arguments.only}' in its name; some need --slow")
-    most = 100_000 if arguments.quick else None
+    most = 20_000 if arguments.quick else None
     if arguments.write:
         write(arguments.program, explorations, most)
     else:
