@@ -29,6 +29,10 @@ bool has_learned(const LogImage& image, Interval range) {
   return image.missing(range.first, range.last, 1).empty();
 }
 
+Duration longest_answer_time(const NodeOptions& options) {
+  return std::max(options.resend_max, options.recovery_deadline);
+}
+
 // Decides how long a long catch-up pauses between two rounds.  The pauses leave time for appends,
 // so there are none while nothing is appended.
 class Pace {
@@ -326,9 +330,12 @@ CatchUp::Fetched CatchUp::fetch_range(const FetchRequest& request, Means means, 
       add_frame(hash);
       hash.add(chosen);
     });
+    // The last round may have been slow only because of a fault, and the source may be down by now.
+    const Duration patience =
+        std::min(timeout + window_.last_round() * 3, longest_answer_time(w_.options));
     proposer_.fetch(
         request,
-        got.asked + std::max(timeout + window_.last_round() * 3, kind.timeout_min),
+        got.asked + std::max({timeout, patience, kind.timeout_min}),
         [chosen](NodeId id) { return id == chosen; },
         sink,
         true);
@@ -396,8 +403,7 @@ NodeId CatchUp::choose_source() {
 // longer than a round trip.
 void CatchUp::note_answer_time(std::optional<Duration> last_answer) {
   const Duration wanted = (last_answer ? *last_answer : answer_time_) * 2;
-  const Duration longest = std::max(w_.options.resend_max, w_.options.recovery_deadline);
-  answer_time_ = std::clamp(wanted, w_.options.resend_min, longest);
+  answer_time_ = std::clamp(wanted, w_.options.resend_min, longest_answer_time(w_.options));
   if (!last_answer) w_.ports.tracer.reach(Point::kFetchUnanswered);
 }
 
