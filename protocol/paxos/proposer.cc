@@ -98,6 +98,17 @@ std::vector<NodeId> accepted_by(const std::vector<std::pair<NodeId, PromiseReply
   return members;
 }
 
+template <typename Reply>
+void forget_ignored(Gather<Reply>& gather) {
+  if constexpr (requires { &Reply::answer; }) {
+    std::vector<NodeId> members;
+    for (const auto& [from, reply] : gather.replies())
+      if (reply.answer == Answer::kIgnored) members.push_back(from);
+    for (const NodeId member : members)
+      gather.forget(member);
+  }
+}
+
 // Returns the delay before a request is first resent.  The delay is short for a request with
 // `whole`, which asks members to confirm that they have the whole log before the member list
 // changes: appends wait for that, and a member that lacks a few entries answers only when it is
@@ -204,6 +215,9 @@ bool Proposer::call(const Message& message,
     resend = std::min(resend * 2, w_.options.resend_max);
     if (transfers.look(gather)) deadline = std::max(deadline, w_.scheduler.now() + resend);
     if (w_.scheduler.now() >= deadline) return !ended;
+    // A deadline may have grown long during an outage, and a member that has ignored the request
+    // may have recovered since.  Its answer was no vote, so it can be asked again.
+    if (w_.scheduler.now() + w_.options.recovery_deadline < deadline) forget_ignored(gather);
   }
 }
 
