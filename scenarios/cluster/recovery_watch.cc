@@ -143,6 +143,8 @@ void RecoveryWatch::on_event(const sim::TraceEvent& event) {
     if (reason == Failure::kHandedOver || calm <= bound_of(Ailment::kNoCoordinator, {}, {}) ||
         context_.excuse.is_given())
       return;
+    // Within one fault, links change without a note, and the last survey may be older than that.
+    if (!has_quorum(voters_, leader_)) return;
     context_.judges.object(properties::kSteady,
                            event.node,
                            "this coordinator steps down, although it has had no reason for " +
