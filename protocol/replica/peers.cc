@@ -200,15 +200,16 @@ std::optional<Envelope> Peers::accept(const Frame& frame) {
   }
   see(envelope.known);
   heard_from_.raise(envelope.sender, envelope.incarnation);
-  if (!counts(envelope.sender, envelope.incarnation, envelope.body)) {
-    ports_.tracer.reach(Point::kFormerIncarnation);
-    // This member replies that the sender's id has a newer incarnation (disk generation), unless
-    // that incarnation has already sent a message.  In that case this message is merely late.
-    if (outdated(envelope.sender, heard_from_.of(envelope.sender))) {
-      tell_outdated(envelope.sender);
-    }
-    if (!std::holds_alternative<RecoverReply>(envelope.body)) return std::nullopt;
-  }
+  const bool is_discarded = !counts(envelope.sender, envelope.incarnation, envelope.body);
+  if (is_discarded) ports_.tracer.reach(Point::kFormerIncarnation);
+  // This member replies that the sender's id has a newer incarnation (disk generation), unless that
+  // incarnation has already sent a message.  In that case this message is merely late.  In an idle
+  // cluster a voter sends only replies to heartbeats, and must not wait for its next vote to be
+  // told.
+  if ((is_discarded || std::holds_alternative<HeartbeatReply>(envelope.body)) &&
+      outdated(envelope.sender, heard_from_.of(envelope.sender)))
+    tell_outdated(envelope.sender);
+  if (is_discarded && !std::holds_alternative<RecoverReply>(envelope.body)) return std::nullopt;
   return std::move(*decoded);
 }
 
