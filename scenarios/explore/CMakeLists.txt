@@ -12,3 +12,6 @@ holdfast_rest_is_for_developers()
 holdfast_test(log_explore_test PROGRAM checker_tests
   SOURCES engines_test.cc oracle_test.cc audits_test.cc shorten_test.cc
           moved_copy_test.cc storage_check_test.cc trial_test.cc DEPS log_explore)
+holdfast_leave_cases_to_night(tools log_explore_test
+  */Engines.*/pieces */Engines.*/connections_crashes_and_wipes */Engines.*/two_lists */Engines.*/grow
+  Audits.OfTheLogWithWhatTakesManyWaits Shorten.AWalkBecomesAsShortAsTheShortest)

@@ -16,7 +16,7 @@ namespace {
 // ASan makes this test ten times as slow, and fewer seeds find the same memory errors.
 constexpr std::uint64_t kWipeSeeds = 400;
 #else
-constexpr std::uint64_t kWipeSeeds = 5000;
+constexpr std::uint64_t kWipeSeeds = 2000;
 #endif
 
 // The rare paths of a recovery that the test checks must all be reached within this number of

@@ -87,6 +87,15 @@ function(holdfast_long_test name entry)
   set_tests_properties(${entry} PROPERTIES LABELS long TIMEOUT 3600 PROCESSORS ${HOLDFAST_COMPUTING_SLOTS})
 endfunction()
 
+# holdfast_leave_cases_to_night(<job> <name> <case>...)
+# These cases of the test <name> run in the entry <name>.night, which ./dev test leaves to that job of the night.
+function(holdfast_leave_cases_to_night job name)
+  list(JOIN ARGN ":" cases)
+  set_tests_properties(${name} PROPERTIES ENVIRONMENT "GTEST_FILTER=-${cases}")
+  add_test(NAME ${name}.night COMMAND ${PROJECT_BINARY_DIR}/test/${name} --gtest_filter=${cases})
+  holdfast_leave_to_night(${job} ${name}.night)
+endfunction()
+
 # holdfast_fuzz(<name> SOURCE <cc> DEPS <layer>... [LIBS <lib>...])
 # The entry point of a fuzzing engine.  A test runs the files of tools/fuzz/corpus/<name>, and mutations of
 # them that are the same each time; in the preset fuzz it is a program of libFuzzer (./dev fuzz).

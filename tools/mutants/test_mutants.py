@@ -11,6 +11,8 @@ import sys
 
 import pytest
 
+pytestmark = pytest.mark.night("tools")
+
 TOOLS = pathlib.Path(__file__).resolve().parents[1]
 HEADER = "Breaks: counting\nSeen: nowhere\nCaught-by: agreement\n"
 CHANGE = "\nFile: storage/count.cc\nReplace:\n  return 1;\nWith:\n  return 2;\n"

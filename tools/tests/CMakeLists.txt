@@ -30,6 +30,7 @@ foreach(case small large explored usage)
     COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/picture_test.py $<TARGET_FILE:holdfast-sim> ${PROJECT_SOURCE_DIR} ${case})
   set_tests_properties(picture_${case} PROPERTIES LABELS "sim;${once}")
 endforeach()
+holdfast_leave_to_night(tools picture_large)
 
 # All figures take a minute with sanitizers; calibration_test has the quick ones.
 set(calibrate_cases names interrupt)
@@ -52,7 +53,7 @@ foreach(case ${explore_cases})
   set_tests_properties(explore_${case} PROPERTIES LABELS sim)
 endforeach()
 if(NOT CMAKE_BUILD_TYPE STREQUAL "Debug")
-  holdfast_leave_to_night(tools calibrate_figures explore_storage)
+  holdfast_leave_to_night(tools calibrate_figures explore_storage explore_walks)
 endif()
 
 foreach(case shrink foreign filters export diff debugger prompt)
@@ -73,13 +74,14 @@ foreach(case shards shrinking resume together refusals disk merging)
     COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/sim_farm_test.py $<TARGET_FILE:holdfast-sim> ${case})
   set_tests_properties(sim_farm_${case} PROPERTIES LABELS "sim;${once}")
 endforeach()
-holdfast_leave_to_night(tools sim_farm_resume sim_farm_together)
+holdfast_leave_to_night(tools sim_farm_resume sim_farm_together sim_farm_shrinking sim_farm_merging)
 
 # Debian's python3, because that is whose YAML is there.
 foreach(case github github_night kubernetes slurm_script)
   add_test(NAME ci_files_${case}
     COMMAND /usr/bin/python3 ${CMAKE_CURRENT_SOURCE_DIR}/ci_files_test.py $<TARGET_FILE:holdfast-sim> ${case})
   set_tests_properties(ci_files_${case} PROPERTIES LABELS "sim;${once}")
+  holdfast_leave_to_night(tools ci_files_${case})
 endforeach()
 
 foreach(case wipes swarm)
@@ -102,7 +104,8 @@ set_tests_properties(package PROPERTIES LABELS "real;${once}")
 holdfast_leave_to_night(installed package)
 
 add_test(NAME chaos COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/chaos_test.py ${PROJECT_BINARY_DIR})
-set_tests_properties(chaos PROPERTIES LABELS real TIMEOUT 600 PROCESSORS ${HOLDFAST_COMPUTING_SLOTS})
+set_tests_properties(chaos PROPERTIES LABELS real TIMEOUT 600)
+holdfast_leave_to_night(tools chaos)
 
 add_test(NAME releases COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/releases_test.py)
 set_tests_properties(releases PROPERTIES LABELS "${once}")

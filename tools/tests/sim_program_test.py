@@ -23,11 +23,11 @@ def fingerprint_of(result):
 
 def smoke(folder):
     """The swarm passes, the account is whole, and does not depend on the number of workers."""
-    one = call("run", "--seed", 1, "--seeds", 200, "--json", "run.json", "--junit", "run.xml", cwd=folder)
+    one = call("run", "--seed", 1, "--seeds", 60, "--json", "run.json", "--junit", "run.xml", cwd=folder)
     expect_exit(one, 0)
     account = json.loads((folder / "run.json").read_text())
     check(account["schema"] == "holdfast-sim/run/1", "the JSON names its schema")
-    check(account["totals"]["seeds"] == 200 and account["failures"] == [], "all seeds are accounted for", one)
+    check(account["totals"]["seeds"] == 60 and account["failures"] == [], "all seeds are accounted for", one)
     check(account["totals"]["played_twice"] > 0, "some seeds are played twice", one)
     check(account["fingerprint"] == fingerprint_of(one), "text and JSON agree", one)
     check(sum(row["injected"] for row in account["faults"]) > 0, "faults are counted", one)

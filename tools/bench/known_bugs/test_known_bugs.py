@@ -10,6 +10,8 @@ import pytest
 import installs
 import known_bugs
 
+pytestmark = pytest.mark.night("tools")
+
 SERVERS, ROWS = known_bugs.read_table()
 
 

@@ -13,6 +13,8 @@ from cluster_testing import PATIENCE, await_members, wait_until
 from secured import Secured
 from signed import pem
 
+pytestmark = pytest.mark.night("operations")
+
 ROLES = '[roles]\nread = ["shop"]\nappend = ["shop"]\n'
 PEM_LINE = re.compile(r'^(certificate|key|authority|client_authority) = "(.*)"$', re.MULTILINE)
 

@@ -12,6 +12,7 @@ foreach(fault sigterm sigint sigkill disk_error hand_over connection deadline)
   foreach(stall no_quorum paused_coordinator)
     add_client_test(outcomes_${fault}_${stall} outcomes_test.py ${fault} ${stall})
   endforeach()
+  holdfast_leave_to_night(operations outcomes_${fault}_paused_coordinator)
 endforeach()
 
 foreach(case limits compression truncated time_to_come keepalive listener listener_roles example)

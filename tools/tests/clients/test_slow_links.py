@@ -17,7 +17,7 @@ from ports import free_ports
 from serving import Serving
 from slow_proxy import SlowProxy
 
-pytestmark = pytest.mark.real
+pytestmark = [pytest.mark.real, pytest.mark.night("operations")]
 ENTRY = "x" * 600_000
 BYTES_MAX = 1.3 * len(ENTRY)
 # A client leaves a silent member after 3 s.

@@ -17,6 +17,8 @@ foreach(topic files advice seeds mistakes safeguards lifetime)
   endforeach()
 endforeach()
 set_tests_properties(lifetime_story PROPERTIES LABELS long)
+list(TRANSFORM files_cases PREPEND files_)
+holdfast_leave_to_night(operations ${files_cases})
 
 add_library(seed_name MODULE seed_name.cc)
 target_link_libraries(seed_name PRIVATE holdfast_warnings ${CMAKE_DL_LIBS})

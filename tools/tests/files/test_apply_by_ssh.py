@@ -1,7 +1,11 @@
 """`holdfast apply` at other machines, with stand-ins for ssh and systemctl."""
 
+import pytest
+
 from applied import APPLY, NOTHING
 from test_restore_by_ssh import remote  # noqa: F401
+
+pytestmark = pytest.mark.night("operations")
 
 
 def test_an_edit_on_a_machine_is_shown_and_kept_once(remote):  # noqa: F811

@@ -6,6 +6,8 @@ import pytest
 
 from restore_testing import RESTORE, RestoreSite
 
+pytestmark = pytest.mark.night("operations")
+
 FAILS_ON_TRIAL = 'grep -qs on_trial -- "$@" && exit 1'
 
 

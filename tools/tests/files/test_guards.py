@@ -1,8 +1,12 @@
 """Old copies of a folder, skipped machines and wrong programs do no harm to a cluster."""
 
+import pytest
+
 from applied import APPLY, ONE_FILE, applied_site  # noqa: F401
 from restore_testing import RESTORE, RestoreSite
 from test_restore_by_ssh import remote  # noqa: F401
+
+pytestmark = pytest.mark.night("operations")
 
 CHANGE = "holdfast renew-certificates t --change-authority --yes"
 

@@ -7,6 +7,8 @@ import pytest
 
 from restore_testing import RESTORE, RestoreSite
 
+pytestmark = pytest.mark.night("operations")
+
 # The machines share the folder `etc`.  A call that matches a line of `unreachable` fails, and a
 # call that matches a line of `dropped` loses its connection when its work is done.
 SSH = """while [ "$1" != -- ]; do shift; done; shift 2

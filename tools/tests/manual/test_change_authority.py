@@ -7,6 +7,8 @@ import pytest
 from applied import NOTHING, ONE_FILE, applied_site  # noqa: F401
 from page_testing import ROOT
 
+pytestmark = pytest.mark.night("operations")
+
 PAGE = (ROOT / "docs/operate/change-authority.md").read_text()
 BEGIN, FINISH, RESTART = [command.replace("orders", "t") + " --yes"
                           for command in re.findall(r"^admin\$ (.*)", PAGE, re.M)]

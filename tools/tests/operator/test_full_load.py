@@ -6,6 +6,8 @@ import pytest
 
 from cluster_testing import DONE, PATIENCE, votes, wait_until
 
+pytestmark = pytest.mark.night("operations")
+
 LINES = 60_000
 WAIT = f"--deadline={PATIENCE}s"
 

@@ -4,8 +4,12 @@ import json
 import shutil
 import subprocess
 
+import pytest
+
 from cluster_testing import ALL, DONE, PATIENCE, REFUSED, votes, wait_until
 from ports import free_ports
+
+pytestmark = pytest.mark.night("operations")
 
 RAISED = '\n[tunables]\nentry_bytes_max = "16MiB"\n'
 # Above the default limit, and above an answer to a fetch with the default settings.

@@ -7,6 +7,8 @@ import pytest
 
 from page_testing import ROOT
 
+pytestmark = pytest.mark.night("tools")
+
 # A line of a timeline in the terminal: its mark, time, machine, name and words.
 LINE = re.compile(r"^ *?([ *>+]) +(\d+\.\d{6}s) +([\d>-]+)  (.{20}) (.*)$", re.M)
 # Redis syncs its file once a second, so it loses a write if the power fails soon after.

@@ -13,6 +13,8 @@ from holdfast._messages import CLASSES
 from machines_testing import BRIEF, LONG, data_of, transfer, write_during_faults
 from ports import free_ports
 
+pytestmark = pytest.mark.night("python")
+
 WAIT = {"batch_timeout": PATIENCE}
 
 

@@ -20,6 +20,8 @@ from holdfast import _messages
 from holdfast._calls import Calls
 from ports import free_ports
 
+pytestmark = pytest.mark.night("python")
+
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 PROTOC = ("protoc", "-I", ROOT / "real/endpoints/grpc", "holdfast.proto")
 VERSION = re.search(r"project\(holdfast VERSION (\S+)", (ROOT / "CMakeLists.txt").read_text())[1]

@@ -10,6 +10,8 @@ import pytest
 import holdfast
 from cluster_testing import PATIENCE
 
+pytestmark = pytest.mark.night("python")
+
 HEAD = f"""
 import multiprocessing, os, signal, sys, threading, time
 import holdfast

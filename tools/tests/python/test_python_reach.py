@@ -12,6 +12,8 @@ from cluster_testing import PATIENCE
 from holdfast._call import Call
 from ports import free_ports
 
+pytestmark = pytest.mark.night("python")
+
 
 @pytest.fixture
 def secured(shell):

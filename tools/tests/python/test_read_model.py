@@ -16,7 +16,7 @@ from machines_testing import BRIEF, Machines, Restore
 from page_testing import ROOT, blocks_of
 from service_cluster import WAIT
 
-pytestmark = pytest.mark.real
+pytestmark = [pytest.mark.real, pytest.mark.night("python")]
 LISTENER = 4
 # The program's own statements would hide an event that comes twice, so a trigger records each.
 AUDIT = """

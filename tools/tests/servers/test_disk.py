@@ -5,6 +5,8 @@ import subprocess
 
 import pytest
 
+pytestmark = pytest.mark.night("servers")
+
 PUT_AND_LIST = """
 check = "set"
 disk_errors = false

@@ -12,6 +12,7 @@ from page_testing import ROOT, blocks_of, check_excerpt, commands_of, shows
 VARYING = re.compile(r"(?<!\.)\d+|(?<=get )c|(?<=append )c| faults?| operations?")
 
 
+@pytest.mark.night("servers")
 def test_tutorial(shell, monkeypatch):
     """The seed that fails depends on Debian's builds, so the page's own is replaced."""
     # One command plays twenty seeds, and shrinks a failure.  The page shows the smallest run, for
@@ -42,10 +43,10 @@ def failures_of_two_equal_runs(simulator, file, seeds):
     return reports[0]["failures"]
 
 
+@pytest.mark.night("servers")
 @pytest.mark.usefixtures("examples")
-@pytest.mark.parametrize("seeds", [2, pytest.param(100, marks=pytest.mark.night("servers"))])
-def test_etcd_passes_once_it_is_ready(simulator, seeds):
-    assert failures_of_two_equal_runs(simulator, "etcd.toml", seeds) == []
+def test_etcd_passes_once_it_is_ready(simulator):
+    assert failures_of_two_equal_runs(simulator, "etcd.toml", 100) == []
 
 
 @pytest.mark.night("servers")

@@ -10,6 +10,8 @@ import pytest
 
 from test_exec import play, wait_until, with_call
 
+pytestmark = pytest.mark.night("servers")
+
 CALM = ("replay", 1, "--sim-time", "1ms", "--trace")
 SEEDS = ("run", "--seed", 1, "--no-shrink", "--no-double-runs", "--seeds")
 

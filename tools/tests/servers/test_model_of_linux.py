@@ -9,6 +9,8 @@ import pytest
 
 from page_testing import ROOT
 
+pytestmark = pytest.mark.night("servers")
+
 HERE = pathlib.Path(__file__).parent
 
 

@@ -12,6 +12,8 @@ import tomllib
 
 import pytest
 
+pytestmark = pytest.mark.night("servers")
+
 COMMANDS = ("holdfast new-cluster --name demo --tls --data /data node1 node2 node3",
             "holdfast new-member demo node4")
 INSTALL = "holdfast install --no-systemd --etc /conf --name demo"
@@ -73,25 +75,22 @@ def write_steps(folder, template):
         (folder / f"steps/{number:02}").write_text(script + "\n")
 
 
-@pytest.mark.parametrize("seeds", [4, pytest.param(100, marks=pytest.mark.night("servers"))])
-def test_seeds_pass(simulator, tmp_path, seeds):
+def test_seeds_pass(simulator, tmp_path):
     for command in COMMANDS:
         run(tmp_path, command)
-    play(simulator, "holdfast.toml", seeds, ("append", "backup", "read", "replace"))
+    play(simulator, "holdfast.toml", 100, ("append", "backup", "read", "replace"))
 
 
-@pytest.mark.parametrize("seeds", [2, pytest.param(40, marks=pytest.mark.night("servers"))])
-def test_install_is_killed(simulator, tmp_path, seeds):
+def test_install_is_killed(simulator, tmp_path):
     run(tmp_path, "holdfast new-cluster --name demo --data /data node1 node2 node3")
     (tmp_path / "changed").mkdir()
     for member in (1, 2, 3):
         text = (tmp_path / f"demo/member{member}/demo.toml").read_text()
         (tmp_path / f"changed/{member}").write_text(text + '\n[store]\nreserve = "32MiB"\n')
-    play(simulator, "install.toml", seeds, ("append", "read", "install"), "--no-double-runs")
+    play(simulator, "install.toml", 40, ("append", "read", "install"), "--no-double-runs")
 
 
-@pytest.mark.parametrize("seeds", [2, pytest.param(40, marks=pytest.mark.night("servers"))])
-def test_restore_is_killed(simulator, cluster, tmp_path, seeds):
+def test_restore_is_killed(simulator, cluster, tmp_path):
     entries = "".join(f"entry {n}\n" for n in range(50))
     assert cluster.call("append", stdin=entries).returncode == 0
     assert cluster.call("backup", "--output", tmp_path / "backup").returncode == 0
@@ -116,4 +115,4 @@ def test_restore_is_killed(simulator, cluster, tmp_path, seeds):
     dump = run(tmp_path, "holdfast dump plain").splitlines(keepends=True)
     (tmp_path / "entries").write_text("".join(line for line in dump if "APPEND" in line))
     calls = ("append", "read", "restore", "steps")
-    play(simulator, "restore.toml", seeds, calls, "--no-double-runs")
+    play(simulator, "restore.toml", 40, calls, "--no-double-runs")

@@ -9,6 +9,8 @@ import pytest
 from test_exec import IDLE, play, with_call
 from test_workload import script, seeds
 
+pytestmark = pytest.mark.night("servers")
+
 # The server appends to its log, and ignores a failed sync.  It ends if the log has a hole.
 CARELESS = """#include <fcntl.h>
 #include <unistd.h>

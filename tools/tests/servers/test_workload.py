@@ -8,6 +8,8 @@ import pytest
 
 from test_exec import IDLE, play
 
+pytestmark = pytest.mark.night("servers")
+
 CLIENT = '[client]\nrun = ["./client"]\nprocesses = 1\n'
 SENT = """[calls.put]
 role = "write"

@@ -14,7 +14,7 @@ from warden_testing import MEMBERS, Wardens
 REFUSED, NO_ANSWER, UNKNOWN, SERVICE_FAILED = 6, 7, 8, 14  # real/config/exit_code.h
 NOTHING_COMPARED = 16  # real/holdfastd/replay_backup.h
 
-pytestmark = pytest.mark.real
+pytestmark = [pytest.mark.real, pytest.mark.night("operations")]
 
 
 @pytest.fixture

@@ -7,6 +7,8 @@ import pytest
 
 from page_testing import ROOT
 
+pytestmark = pytest.mark.night("tools")
+
 ESCAPES = {"abort": "has aborted", "future": "waits for a (lock|mutex)", "random": "draws a",
            "thread": "a thread", "socket": "a (real )?socket", "writes_file": "a (real )?file",
            "exit": "ends the process", "sleep": "sleeps", "other_call": "setsid was refused"}
