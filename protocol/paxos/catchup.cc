@@ -33,6 +33,13 @@ Duration longest_answer_time(const NodeOptions& options) {
   return std::max(options.resend_max, options.recovery_deadline);
 }
 
+// Returns how long a fetch from a single member waits.  That has a limit, because the last round
+// may have been slow only because of a fault, and the member may be down by now.
+Duration timeout_for_one(Duration timeout, const CopyWindow& window, const NodeOptions& options) {
+  return std::max(timeout,
+                  std::min(timeout + window.last_round() * 3, longest_answer_time(options)));
+}
+
 // Decides how long a long catch-up pauses between two rounds.  The pauses leave time for appends,
 // so there are none while nothing is appended.
 class Pace {
@@ -330,12 +337,9 @@ CatchUp::Fetched CatchUp::fetch_range(const FetchRequest& request, Means means, 
       add_frame(hash);
       hash.add(chosen);
     });
-    // The last round may have been slow only because of a fault, and the source may be down by now.
-    const Duration patience =
-        std::min(timeout + window_.last_round() * 3, longest_answer_time(w_.options));
     proposer_.fetch(
         request,
-        got.asked + std::max({timeout, patience, kind.timeout_min}),
+        got.asked + std::max(timeout_for_one(timeout, window_, w_.options), kind.timeout_min),
         [chosen](NodeId id) { return id == chosen; },
         sink,
         true);
