@@ -50,6 +50,10 @@ class StreamsTest : public testing::Test, private Network {
 
   void split_frames() { one_.tune({.segment_bytes = 7}); }
 
+  void resend_one_segment() { one_.tune({.window_after_timeout = 1}); }
+
+  std::uint64_t frames_sent() const { return frames_; }
+
   void run_for(Duration time) {
     for (const Instant end = clock_.now() + time; clock_.now() < end;) {
       for (const auto& [to, frame] : std::exchange(flying_, {})) {
@@ -112,6 +116,22 @@ TEST_F(StreamsTest, AReaderThatPausesFillsTheQueueOfItsSender) {
   callee.connection->resume_reading();
   run_for(Duration::seconds(1));
   EXPECT_EQ(callee.frames.size(), sent);
+}
+
+TEST_F(StreamsTest, ASilentReceiverGetsOnlyTheFirstSegmentAgain) {
+  resend_one_segment();
+  lost_percent = 0;
+  run_for(Duration::milliseconds(100));
+  lost_percent = 100;
+  const std::uint64_t before = frames_sent();
+  for (int i = 0; i < 16; ++i)
+    ASSERT_TRUE(caller.send("x"));
+  // The timeouts are after 30, 90 and 210 ms.
+  run_for(Duration::milliseconds(300));
+  EXPECT_EQ(frames_sent() - before, 16u + 3);
+  lost_percent = 0;
+  run_for(Duration::seconds(1));
+  EXPECT_EQ(callee.frames.size(), 16u);
 }
 
 TEST_F(StreamsTest, AnIdleConnectionLastsUntilTheOtherSideIsSilent) {

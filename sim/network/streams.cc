@@ -188,7 +188,8 @@ class Streams::End final : public protocol_link::Connection,
   }
 
   void send_new() {
-    const std::size_t end = life_ == 0 ? 0 : std::min<std::size_t>(out_.size(), tuning().window);
+    const std::uint32_t window = has_timed_out_ ? tuning().window_after_timeout : tuning().window;
+    const std::size_t end = life_ == 0 ? 0 : std::min<std::size_t>(out_.size(), window);
     for (; sent_ < end && sent_bytes_ < tuning().window_bytes; ++sent_) {
       const Segment& segment = out_[sent_];
       sent_bytes_ += segment.bytes.size();
@@ -197,6 +198,7 @@ class Streams::End final : public protocol_link::Connection,
   }
 
   void acknowledged(std::uint32_t missing) {
+    has_timed_out_ = false;
     const bool is_news = first_ < missing;
     for (; first_ < missing; ++first_) {
       const std::size_t bytes = out_.front().bytes.size();
@@ -248,6 +250,7 @@ class Streams::End final : public protocol_link::Connection,
       call();
     } else if (!out_.empty()) {
       sent_ = sent_bytes_ = 0;
+      has_timed_out_ = true;
       send_new();
     } else if (silence >= kProbeAfter) {
       probe();
@@ -267,6 +270,7 @@ class Streams::End final : public protocol_link::Connection,
   bool reads_ = false;
   bool is_finishing_ = false;
   bool is_over_ = false;
+  bool has_timed_out_ = false;
   // The segments that are not acknowledged yet.  The first has the number `first_`.  The first
   // `sent_` of them are in flight, and have `sent_bytes_` bytes in total.
   std::deque<Segment> out_;
@@ -309,6 +313,7 @@ Streams::Tuning Streams::tuned_to(const NetworkOptions& network) {
   return {.segment_bytes = std::clamp<std::size_t>(carried / 8, 5 << 10, 64 << 10),
           .window = 1 << 14,
           .window_bytes = window_bytes,
+          .window_after_timeout = 1,
           .resend_min = resend,
           .resend_max = resend,
           .give_up = Duration::seconds(10)};

@@ -38,6 +38,8 @@ class Streams {
     // last one that it has passed to its reader.
     std::uint32_t window = 16;
     std::size_t window_bytes = std::numeric_limits<std::size_t>::max();
+    // After a timeout, only so many segments are on their way until the other side answers.
+    std::uint32_t window_after_timeout = 16;
     Duration resend_min = Duration::milliseconds(30);
     Duration resend_max = Duration::milliseconds(200);
     Duration give_up = kGiveUp;
