@@ -138,6 +138,15 @@ TEST(Pacer, AnUrgentFrameOvertakesALargeOne) {
   EXPECT_EQ(pair.sender.backlog_bytes(), 0u);
 }
 
+TEST(Pacer, ALargeFrameIsAnnouncedBeforeItsFirstPiece) {
+  PacedPair pair;
+  pair.sender.send(frame_with(std::string(1 << 20, 'e')), false);
+  const Frame first = pair.out.frames.front();
+  EXPECT_LT(first->size(), 20u);
+  EXPECT_EQ(pair.receiver.take(first).value(), nullptr);
+  EXPECT_EQ(pair.receiver.view().expected_bytes, 1u << 20);
+}
+
 TEST(Pacer, TheWindowGrowsOnADistantLinkAndShrinksOnASlowOne) {
   const Duration trip = Duration::milliseconds(300);
   PacedPair pair;

@@ -471,15 +471,12 @@ void CatchUp::fill_lowest(Position position, const RetryLimit& patience) {
 void CatchUp::follow() {
   if (w_.options.mesos_compat.d8) return;
   const LogImage& image = w_.replica.image();
-  // The time since which the coordinator has been sending the missing entries, if it is.
-  std::optional<Instant> arriving_since;
   while (true) {
     const ChosenUpto& chosen = w_.peers.chosen();
     const bool lacks_chosen = chosen.ballot != Ballot{} && image.first_needed() <= chosen.upto;
     const bool behind = (lacks_chosen || image.lost().last() >= image.passed_below()) &&
                         image.metadata().status != Status::kEmpty && w_.replica.has_membership();
     if (!behind || turns_ > 0) {
-      arriving_since.reset();
       w_.scheduler.rest(behind ? "another catches up" : "caught up");
       chosen_rose_.wait();
       continue;
@@ -492,16 +489,6 @@ void CatchUp::follow() {
     const Position to = std::max(w_.peers.chosen().upto, image.lost().last().value_or(Position{}));
     const Position from = image.first_needed();
     const bool is_arriving = from <= to && from > fetchable_upto(to);
-    if (is_arriving) {
-      arriving_since = arriving_since.value_or(w_.scheduler.now());
-    } else if (const auto since = std::exchange(arriving_since, std::nullopt);
-               since && w_.scheduler.now() - *since > w_.options.election_timeout) {
-      // A long transfer from the coordinator has just ended.  But a slow link can look idle between
-      // two large frames, so the replica waits before it fetches what may be in the next one.
-      const NotedWait wait(w_.scheduler, "for the next frame");
-      w_.scheduler.sleep_for(w_.options.election_timeout / 4);
-      continue;
-    }
     const bool complete = !is_arriving && learn_up_to(to, Means::kFetch, patience);
     w_.replica.end_catch_up();
     if (complete) continue;
