@@ -319,7 +319,10 @@ bool Node::deaf_to(const Frame& frame, Losses losses) const {
   if (const auto* learned = std::get_if<Learned>(&envelope.body)) {
     return replica_.knows(learned->action.position, losses);
   }
-  return std::holds_alternative<ChosenNotice>(envelope.body);
+  // Likewise, it answers a notice that names a voter whose disk has since been replaced.
+  const auto has_voted = [](const auto& entry) { return entry.voted != Incarnation{}; };
+  return std::holds_alternative<ChosenNotice>(envelope.body) &&
+         (losses != Losses::kDisks || std::ranges::none_of(envelope.known.list(), has_voted));
 }
 
 bool Replica::knows(Position p, Losses losses) const {

@@ -32,6 +32,21 @@ bool depends_on_senders_disk(const Message& message) {
   return recover != nullptr && recover->status == Status::kVoting;
 }
 
+// Returns true if `envelope` is a notice whose sender takes a member for a voter, although `seen` has
+// a higher incarnation of it.  Without heartbeats, notices are all that an idle coordinator sends.
+// Once it has been told, its next ones tell that voter.
+bool is_notice_of_outdated_voter(const Envelope& envelope,
+                                 const Members& members,
+                                 const Incarnations& seen) {
+  const auto is_outdated_voter = [&](const Incarnations::Entry& entry) {
+    return entry.voted != Incarnation{} && entry.registered < seen.of(entry.member) &&
+           members.contains(entry.member);
+  };
+  return std::holds_alternative<ChosenNotice>(envelope.body) &&
+         envelope.version == members.version() &&
+         std::ranges::any_of(envelope.known.list(), is_outdated_voter);
+}
+
 }  // namespace
 
 Peers::Peers(const NodeOptions& options, const Members& members, Ports ports)
@@ -82,6 +97,8 @@ bool Peers::counts(NodeId member, Incarnation incarnation, const Message& answer
   return !outdated(member, incarnation) || !depends_on_senders_disk(answer);
 }
 
+// A ChosenNotice never counts as a reply, so it may carry `seen_`: the incarnations that this member
+// has only heard of, and may not have stored.
 Envelope Peers::envelope(RequestId request, BootNonce echo, Message message) const {
   return Envelope{.cluster = options_.cluster,
                   .log = options_.log,
@@ -92,7 +109,7 @@ Envelope Peers::envelope(RequestId request, BootNonce echo, Message message) con
                   .echo = echo,
                   .request = request,
                   .chosen = chosen_,
-                  .known = known_,
+                  .known = std::holds_alternative<ChosenNotice>(message) ? untold(seen_) : known_,
                   .version = members_.version(),
                   .body = std::move(message),
                   .count = count_ ? count_() : std::nullopt,
@@ -206,8 +223,10 @@ std::optional<Envelope> Peers::accept(const Frame& frame) {
   // incarnation has already sent a message.  In that case this message is merely late.  In an idle
   // cluster a voter sends only replies to heartbeats, and must not wait for its next vote to be
   // told.
-  if ((is_discarded || std::holds_alternative<HeartbeatReply>(envelope.body)) &&
-      outdated(envelope.sender, heard_from_.of(envelope.sender)))
+  const bool must_renumber =
+      (is_discarded || std::holds_alternative<HeartbeatReply>(envelope.body)) &&
+      outdated(envelope.sender, heard_from_.of(envelope.sender));
+  if (must_renumber || is_notice_of_outdated_voter(envelope, members_, seen_))
     tell_outdated(envelope.sender);
   if (is_discarded && !std::holds_alternative<RecoverReply>(envelope.body)) return std::nullopt;
   return std::move(*decoded);
@@ -245,14 +264,10 @@ void Peers::settle_lists(const Envelope& envelope) {
   send(envelope.sender, notice);
 }
 
-// Tells `member` that a higher incarnation (disk generation) exists for its id, because it may
-// otherwise go on voting without ever hearing of that.  The notice never counts as a reply, so it
-// may carry `seen_`: the incarnations that this member has only heard of, and may not have stored.
+// Tells `member` of the highest incarnations (disk generations) that exist, because a voter with a
+// lower one may otherwise go on voting without ever hearing of that.
 void Peers::tell_outdated(NodeId member) {
-  HOLDFAST_REQUIRE(member != options_.self, member);
-  Envelope notice = envelope(RequestId{}, BootNonce{}, ChosenNotice{});
-  notice.known = seen_;
-  send(member, notice);
+  ask(member, RequestId{}, ChosenNotice{});
 }
 
 }  // namespace holdfast

@@ -223,6 +223,28 @@ TEST(Peers, AMemberWhoseVoteIsNotCountedIsToldWhy) {
   EXPECT_EQ(two.peers->seen().of(NodeId{1}), Incarnation{2});
 }
 
+// Member 1 votes as incarnation 1, and only member 3 knows of an incarnation 2 that was lost.
+TEST(Peers, NoticesPassOnThatAVoterIsOutnumbered) {
+  Member one(1);
+  Member two(2);
+  Member three(3);
+  two.peers->set_known({{.member = {1}, .registered = {1}, .voted = {1}}});
+  three.peers->set_known({{.member = {1}, .registered = {2}}});
+  const auto notice_of_two = [&] {
+    two.peers->broadcast(RequestId{}, ChosenNotice{});
+    return two.network.sent.back().second;
+  };
+  ASSERT_TRUE(three.peers->accept(notice_of_two()));
+  ASSERT_EQ(three.network.sent.size(), 1u);
+  two.network.sent.clear();
+  ASSERT_TRUE(two.peers->accept(three.network.sent.back().second));
+  EXPECT_TRUE(two.network.sent.empty());
+  ASSERT_TRUE(one.peers->accept(notice_of_two()));
+  EXPECT_TRUE(one.peers->outdated(NodeId{1}, Incarnation{1}));
+  ASSERT_TRUE(three.peers->accept(notice_of_two()));
+  EXPECT_EQ(three.network.sent.size(), 1u) << "member 2 knows it now";
+}
+
 TEST(Peers, WhatAFormerIncarnationSaysOfItselfComesInAndDoesNotCount) {
   Member one(1);
   Member two(2);
