@@ -32,9 +32,9 @@ bool depends_on_senders_disk(const Message& message) {
   return recover != nullptr && recover->status == Status::kVoting;
 }
 
-// Returns true if `envelope` is a notice whose sender takes a member for a voter, although `seen` has
-// a higher incarnation of it.  Without heartbeats, notices are all that an idle coordinator sends.
-// Once it has been told, its next ones tell that voter.
+// Returns true if `envelope` is a notice whose sender takes a member for a voter, although `seen`
+// has a higher incarnation of it.  Without heartbeats, notices are all that an idle coordinator
+// sends.  Once it has been told, its next ones tell that voter.
 bool is_notice_of_outdated_voter(const Envelope& envelope,
                                  const Members& members,
                                  const Incarnations& seen) {
@@ -97,8 +97,6 @@ bool Peers::counts(NodeId member, Incarnation incarnation, const Message& answer
   return !outdated(member, incarnation) || !depends_on_senders_disk(answer);
 }
 
-// A ChosenNotice never counts as a reply, so it may carry `seen_`: the incarnations that this member
-// has only heard of, and may not have stored.
 Envelope Peers::envelope(RequestId request, BootNonce echo, Message message) const {
   return Envelope{.cluster = options_.cluster,
                   .log = options_.log,
@@ -109,7 +107,7 @@ Envelope Peers::envelope(RequestId request, BootNonce echo, Message message) con
                   .echo = echo,
                   .request = request,
                   .chosen = chosen_,
-                  .known = std::holds_alternative<ChosenNotice>(message) ? untold(seen_) : known_,
+                  .known = known_,
                   .version = members_.version(),
                   .body = std::move(message),
                   .count = count_ ? count_() : std::nullopt,
@@ -126,7 +124,10 @@ void Peers::ask(NodeId to, RequestId request, Message message) {
 }
 
 void Peers::broadcast(RequestId request, Message message) {
-  broadcast(envelope(request, BootNonce{}, std::move(message)));
+  Envelope sent = envelope(request, BootNonce{}, std::move(message));
+  // A coordinator's notices pass on what it has been told (tell_outdated).
+  if (std::holds_alternative<ChosenNotice>(sent.body)) sent.known = untold(seen_);
+  broadcast(sent);
 }
 
 WriteRequest Peers::broadcast_write(RequestId request, WriteRequest write) {
@@ -264,10 +265,14 @@ void Peers::settle_lists(const Envelope& envelope) {
   send(envelope.sender, notice);
 }
 
-// Tells `member` of the highest incarnations (disk generations) that exist, because a voter with a
-// lower one may otherwise go on voting without ever hearing of that.
+// Tells `member` that a higher incarnation (disk generation) exists for a voter, which may
+// otherwise go on voting without ever hearing of that.  The notice never counts as a reply, so it
+// may carry `seen_`: the incarnations that this member has only heard of, and may not have stored.
 void Peers::tell_outdated(NodeId member) {
-  ask(member, RequestId{}, ChosenNotice{});
+  HOLDFAST_REQUIRE(member != options_.self, member);
+  Envelope notice = envelope(RequestId{}, BootNonce{}, ChosenNotice{});
+  notice.known = seen_;
+  send(member, notice);
 }
 
 }  // namespace holdfast
