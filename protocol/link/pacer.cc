@@ -136,8 +136,8 @@ void Pacer::send_next() {
     if (sent_ - asked_ >= most) ask();
     return;
   }
-  // On a slow link a piece takes long, so the other side is told of the frame before the first one.
-  // Otherwise the link would look idle there, and a voter would fetch what is on its way.
+  // Announce the frame before sending its first piece, which can take a while on a slow link.
+  // Otherwise the receiver would think the link is idle, and fetch entries that are in transit.
   if (!has_announced_more_) ask();
   const std::string_view piece = std::string_view(*frame).substr(offset_, most);
   sent_ += piece.size();
