@@ -50,7 +50,9 @@ class StreamsTest : public testing::Test, private Network {
 
   void split_frames() { one_.tune({.segment_bytes = 7}); }
 
-  void resend_one_segment() { one_.tune({.window_after_timeout = 1}); }
+  void resend_as_in_production() {
+    one_.tune({.window_after_timeout = Streams::tuned_to({}).window_after_timeout});
+  }
 
   std::uint64_t frames_sent() const { return frames_; }
 
@@ -119,7 +121,7 @@ TEST_F(StreamsTest, AReaderThatPausesFillsTheQueueOfItsSender) {
 }
 
 TEST_F(StreamsTest, ASilentReceiverGetsOnlyTheFirstSegmentAgain) {
-  resend_one_segment();
+  resend_as_in_production();
   lost_percent = 0;
   run_for(Duration::milliseconds(100));
   lost_percent = 100;
