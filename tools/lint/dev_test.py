@@ -142,6 +142,11 @@ class DevPackages(unittest.TestCase):
         # The upgrade of a service that is there adds none.
         self.assertEqual(self.dev("build", installed="cmake", SERVICE="libninja-build", OLD="[0] ")[0], 0)
 
+    def test_a_script_that_only_runs_at_boot_does_not_stop_it(self):
+        (self.root / "tools/packages.txt").write_text("[long]\nsudo\n")
+        _, _, calls = self.dev("test", "--long", installed="", SERVICE="sudo")
+        self.assertTrue(calls[-1].endswith(" sudo"), calls)
+
     def test_a_server_is_unpacked_once_and_without_root(self):
         for _ in range(2):
             _, _, calls = self.dev("test", "--long", uid=1000,
