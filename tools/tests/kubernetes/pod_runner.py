@@ -67,8 +67,10 @@ class Projection:
         shutil.rmtree(folder, ignore_errors=True)
 
     def update(self, data: dict[str, str]) -> None:
-        """Changes all files at once."""
+        """Changes all files at once. If a key has gone, a running pod keeps all its old files."""
         items = self._source.get("items") or [{"key": key, "path": key} for key in data]
+        if self._files and any(item["key"] not in data for item in items):
+            return
         texts = {item["path"]: data[item["key"]] for item in items}
         files = {path: base64.b64decode(text) if self.kind == "secrets" else text.encode()
                  for path, text in texts.items()}
