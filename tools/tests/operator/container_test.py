@@ -116,6 +116,8 @@ def main():
         run("cpack", "--config", config, "-B", folder, "-D", "CPACK_COMPONENTS_ALL=holdfast;system")
         with machines.in_memory() as memory:
             root = machines.overlay(base, memory)
+            # An engine mounts this too.  Without it, the programs do not find their libstdc++.
+            run("mount", "-t", "proc", "proc", root / "proc")
             image = build(root, folder)
             use(root, image)
     print("the Containerfile: passed")
