@@ -12,6 +12,12 @@ if(TARGET holdfast-sim-exec)
 endif()
 if(HOLDFAST_RUNTIME)
   install(FILES ${HOLDFAST_RUNTIME} DESTINATION libexec/holdfast RENAME libstdc++.so.6 COMPONENT holdfast)
+  # CMake strips only targets, and a compiler's library may have 20 MB of debugging data.
+  install(CODE "
+    if(CMAKE_INSTALL_DO_STRIP)
+      execute_process(COMMAND \"${CMAKE_STRIP}\" \"\$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}/libexec/holdfast/libstdc++.so.6\"
+                      COMMAND_ERROR_IS_FATAL ANY)
+    endif()" COMPONENT holdfast)
   # Otherwise CMake reserves room for this path with empty entries, which mean the current directory.
   set_target_properties(holdfast holdfastd holdfast-sim PROPERTIES
     BUILD_WITH_INSTALL_RPATH ON INSTALL_RPATH "$ORIGIN/../libexec/holdfast")
