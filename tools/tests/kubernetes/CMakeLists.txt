@@ -16,5 +16,6 @@ set(service_arguments ${PROJECT_BINARY_DIR}/test/test_ledger)
 foreach(name pods rollout service)
   add_test(NAME kubernetes_${name}
     COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/${name}_test.py ${CMAKE_RUNTIME_OUTPUT_DIRECTORY} ${${name}_arguments})
-  set_tests_properties(kubernetes_${name} PROPERTIES LABELS long TIMEOUT 1800 SKIP_RETURN_CODE 77 ENVIRONMENT ${path})
+  set_tests_properties(kubernetes_${name} PROPERTIES TIMEOUT 1800 SKIP_RETURN_CODE 77 ENVIRONMENT ${path})
+  holdfast_leave_to_night(deployment kubernetes_${name})
 endforeach()

@@ -22,9 +22,10 @@ add_test(NAME operator_container
   COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/container_test.py ${PROJECT_BINARY_DIR})
 add_test(NAME operator_lintian
   COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/lintian_test.py ${PROJECT_BINARY_DIR})
-set_tests_properties(operator_day2 operator_takeover operator_container operator_lintian PROPERTIES
-  LABELS long TIMEOUT 3600 SKIP_RETURN_CODE 77
+set(deployment operator_day2 operator_takeover operator_container operator_lintian)
+set_tests_properties(${deployment} PROPERTIES TIMEOUT 3600 SKIP_RETURN_CODE 77
   ENVIRONMENT PYTHONPATH=${PROJECT_SOURCE_DIR}/tools/tests:${PROJECT_SOURCE_DIR}/tools/tests/manual)
+holdfast_leave_to_night(deployment ${deployment})
 
 add_library(clock_ahead MODULE clock_ahead.cc)
 target_link_libraries(clock_ahead PRIVATE holdfast_warnings)
