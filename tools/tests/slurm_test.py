@@ -97,8 +97,6 @@ class Slurm:
                   f"{name} is missing; ./dev test --long unpacks it")
         self.folder.chmod(0o755)
         (self.folder / "state").mkdir()
-        for node in NODES:
-            (self.folder / f"spool.{node}").mkdir()
         key = self.folder / "munge.key"
         key.write_bytes(secrets.token_bytes(1024))
         key.chmod(0o400)
@@ -135,6 +133,10 @@ class Slurm:
             program.wait()
 
     def start_node(self, node):
+        # If a requeued job finds its old folder there, Slurm fails to launch it, and holds it for ever.
+        spool = self.folder / f"spool.{node}"
+        shutil.rmtree(spool, ignore_errors=True)
+        spool.mkdir()
         steps = shutil.which("slurmstepd-wlm", path=self.environment["PATH"])
         self.start(node, "slurmd-wlm", "-D", "-N", node, "-d", steps)
 
