@@ -133,7 +133,8 @@ class Slurm:
             program.wait()
 
     def start_node(self, node):
-        # If a requeued job finds its old folder there, Slurm fails to launch it, and holds it for ever.
+        # Clear the spool directory. If a stale job directory is left in it, Slurm cannot relaunch
+        # the requeued job and puts it on hold.
         spool = self.folder / f"spool.{node}"
         shutil.rmtree(spool, ignore_errors=True)
         spool.mkdir()
