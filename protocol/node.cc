@@ -19,6 +19,16 @@ struct Overloaded : Handlers... {
 template <typename... Handlers>
 Overloaded(Handlers...) -> Overloaded<Handlers...>;
 
+// Returns the part of the frame's founding that member `self` may adopt.  Provisional numbers are
+// safe in a reply to a promise request, because only a member that is past the first start sends
+// such a request.  They are also safe once `self` has registered an incarnation with the sender,
+// because a quorum has voted by then (docs/internals/proofs.md, 14).
+Founding usable_founding(const Envelope& envelope, NodeId self) {
+  const bool is_current = std::holds_alternative<PromiseReply>(envelope.body) ||
+                          envelope.known.of(self) != Incarnation{};
+  return is_current ? envelope.founding : envelope.founding.without_provisional_numbers();
+}
+
 bool is_by_member_or_upstream(const LineMessage& message) {
   const LineBody& body = message.body;
   // A StandingRequest asks for a machine's state.  In a log that has a `founding`
@@ -143,7 +153,7 @@ void Node::on_frame(const Frame& frame) {
 void Node::receive(const Frame& frame, bool may_hold) {
   auto envelope = peers_.accept(frame);
   if (!envelope) return stop_if_of_another_log();
-  replica_.hear_founding(envelope->founding);
+  replica_.hear_founding(usable_founding(*envelope, options_.self));
   if (witness_.hear(*envelope)) {
     for (const Witness::Held& held : witness_.take_held(*envelope))
       receive(held.frame, false);
@@ -371,7 +381,8 @@ void Node::dispatch(ConnectionId line, LineMessage& message) {
   // cluster id, so it is not trusted.  Its statement of how far the log is chosen would make the
   // members drop their votes, and its member list would replace theirs.
   const bool is_trusted = is_by_member_or_upstream(message);
-  if (is_trusted || message.list) replica_.hear_founding(message.founding);
+  if (is_trusted || message.list)
+    replica_.hear_founding(message.founding.without_provisional_numbers());
   if (is_trusted) hear_chosen(message.chosen);
   if (message.list && message.list->founders == members_.founders() &&
       (is_trusted || !coordinator_.elected())) {

@@ -7,13 +7,26 @@ namespace {
 
 constexpr std::size_t kFirstEntry = 1;
 constexpr std::size_t kEntryBytes = 4;
+constexpr std::size_t kProvisionalBit = 0x80;
 
 std::size_t byte_at(std::string_view bytes, std::size_t at) {
   return static_cast<unsigned char>(bytes[at]);
 }
 
+std::size_t quorum_size(std::string_view bytes) {
+  return byte_at(bytes, 0) & ~kProvisionalBit;
+}
+
 std::size_t complete_size(std::string_view bytes) {
-  return kFirstEntry + byte_at(bytes, 0) * kEntryBytes;
+  return kFirstEntry + quorum_size(bytes) * kEntryBytes;
+}
+
+bool is_provisional(std::string_view bytes) {
+  return !bytes.empty() && (byte_at(bytes, 0) & kProvisionalBit) != 0;
+}
+
+void set_provisional(std::string& bytes, bool provisional) {
+  bytes[0] = static_cast<char>(quorum_size(bytes) | (provisional ? kProvisionalBit : 0));
 }
 
 // Returns the offset in `bytes` at which the entry of founder `id` is, or would be inserted.
@@ -42,10 +55,11 @@ Founding::Founding(NodeId founder, std::uint32_t number, Quorum founders)
 std::optional<Founding> Founding::of_bytes(std::string_view bytes) {
   Founding founding;
   if (bytes.empty()) return founding;
-  if (bytes.size() == kFirstEntry || bytes.size() % kEntryBytes != kFirstEntry ||
-      bytes.size() > complete_size(bytes)) {
+  if (bytes.size() % kEntryBytes != kFirstEntry || bytes.size() > complete_size(bytes))
     return std::nullopt;
-  }
+  // A provisional founding is never complete, and any other has at least one number.
+  if (bytes.size() == (is_provisional(bytes) ? complete_size(bytes) : kFirstEntry))
+    return std::nullopt;
   std::size_t before = 0;
   for (std::size_t at = kFirstEntry; at < bytes.size(); at += kEntryBytes) {
     if (byte_at(bytes, at) <= before) return std::nullopt;
@@ -85,7 +99,22 @@ bool Founding::learn(const Founding& other) {
     if (!is_complete() && !is_at(bytes_, own, id))
       bytes_.insert(own, other.bytes_, at, kEntryBytes);
   }
-  return bytes_.size() != before;
+  if (bytes_.size() == before) return false;
+  set_provisional(bytes_,
+                  !is_complete() && (is_provisional(bytes_) || is_provisional(other.bytes_)));
+  return true;
+}
+
+Founding Founding::as_provisional() const {
+  Founding copy = *this;
+  if (!empty() && !is_complete()) set_provisional(copy.bytes_, true);
+  return copy;
+}
+
+Founding Founding::without_provisional_numbers() const {
+  Founding copy = *this;
+  if (is_provisional(bytes_)) copy.bytes_.resize(kFirstEntry);
+  return copy;
 }
 
 }  // namespace holdfast

@@ -59,10 +59,29 @@ TEST(Founding, AFounderThatIsInitialisedAgainTakesTheNumbersOfTheLog) {
   EXPECT_FALSE(again.contradicts(log[2]));
 }
 
+TEST(Founding, NumbersStayProvisionalUntilTheFoundingIsComplete) {
+  const std::vector<Founding> log = initialised(5, 1);
+  const Founding begun = log[0].as_provisional().without_provisional_numbers();
+  EXPECT_EQ(Founding::of_bytes("\x83"), begun);
+  EXPECT_FALSE(begun.empty() || begun.is_complete());
+
+  Founding founding = log[1];
+  EXPECT_FALSE(founding.learn(begun));
+  EXPECT_EQ(founding.without_provisional_numbers(), log[1]);
+  EXPECT_TRUE(founding.learn(log[0].as_provisional()));
+  EXPECT_EQ(Founding::of_bytes(founding.bytes()), founding);
+  EXPECT_EQ(founding.without_provisional_numbers(), begun);
+  EXPECT_TRUE(founding.learn(log[2].as_provisional()));
+  EXPECT_TRUE(founding.is_complete());
+  EXPECT_EQ(founding.as_provisional().without_provisional_numbers(), founding);
+}
+
 TEST(Founding, MalformedBytesAreRefused) {
   EXPECT_EQ(Founding::of_bytes("\2\1abc"), Founding(NodeId{1}, 0x636261, Quorum(3)));
   EXPECT_EQ(Founding::of_bytes(""), Founding());
   for (const std::string& bytes : {"\2"s,
+                                   "\x80"s,
+                                   "\x81\1xyz"s,
                                    "\2\1xy"s,
                                    "\0\1xyz"s,
                                    "\2\0xyz"s,

@@ -38,7 +38,8 @@ bool is_unused(const Members& members) {
 // Adds this founder's random number to the founding (protocol/model/founding.h).
 void join_founding(const Proposer::Wiring& w) {
   const std::uint32_t number = w.replica.image().metadata().founder_number;
-  w.replica.hear_founding({w.options.self, number, w.options.membership.founders().quorum()});
+  const Founding own(w.options.self, number, w.options.membership.founders().quorum());
+  w.replica.hear_founding(own.as_provisional());
 }
 
 void add_testimonies(StateHash& hash, const std::vector<Proposer::PeerStatus>& heard) {

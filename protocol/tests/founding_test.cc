@@ -2,6 +2,7 @@
 // their data directories from the old log.
 
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <gmock/gmock.h>
@@ -169,20 +170,108 @@ INSTANTIATE_TEST_SUITE_P(Logs,
                          FoundedAgain,
                          ::testing::Values(Case{1, false}, Case{20, false}, Case{1, true}));
 
-TEST(FirstStart, members_that_initialise_themselves_never_vote_in_an_older_format) {
-  Cluster cluster({.members = 3, .empty = {1, 2, 3}, .change = [](NodeOptions& o) {
-                     o.auto_initialise = AutoInitialise::kOn;
-                   }});
+class FirstStart : public ::testing::Test {
+ protected:
+  static ClusterOptions options() {
+    return {.members = 3, .newcomers = 1, .empty = {1, 2, 3}, .change = [](NodeOptions& o) {
+              o.auto_initialise = AutoInitialise::kOn;
+              // Members would ask their contacts over connections that Cluster::rule does not see.
+              if (!o.newcomer) o.contacts.clear();
+            }};
+  }
+
+  Status status(std::uint8_t id) { return cluster_.image(id).metadata().status; }
+
+  const Founding& founding(std::uint8_t id) { return cluster_.node(id).members().founding(); }
+
+  bool run_until_voting(std::uint8_t id) {
+    return cluster_.run_until([&] { return status(id) == Status::kVoting; });
+  }
+
+  // Lets member `id` begin to vote, while the other members stay STARTING and hear nothing of it.
+  bool let_vote_alone(std::uint8_t id) {
+    cluster_.rule = hold([this, id](const SentMessage& m) {
+      return m.to != NodeId{id} && status(m.to.value) == Status::kStarting &&
+             (m.as<RecoverReply>() != nullptr || !m.envelope.founding.empty());
+    });
+    const bool votes = run_until_voting(id);
+    for (const std::uint8_t other : {1, 2, 3})
+      EXPECT_EQ(status(other), other == id ? Status::kVoting : Status::kStarting) << int{other};
+    cluster_.run_for(Duration::seconds(5));
+    return votes;
+  }
+
+  Cluster cluster_{options()};
+};
+
+TEST_F(FirstStart, members_that_initialise_themselves_never_vote_in_an_older_format) {
   for (int step = 0; step < 5000; ++step) {
-    cluster.run_for(Duration::milliseconds(1));
+    cluster_.run_for(Duration::milliseconds(1));
     for (const std::uint8_t id : {1, 2, 3}) {
-      if (cluster.image(id).metadata().status != Status::kVoting) continue;
-      ASSERT_EQ(cluster.node(id).members().describe().format, kNewestFormat);
+      if (status(id) != Status::kVoting) continue;
+      ASSERT_EQ(cluster_.node(id).members().describe().format, kNewestFormat);
     }
   }
-  ASSERT_TRUE(cluster.elect(1).ok());
-  ASSERT_TRUE(cluster.append(1, "first").ok());
-  EXPECT_TRUE(cluster.node(1).members().founding().is_complete());
+  ASSERT_TRUE(cluster_.elect(1).ok());
+  ASSERT_TRUE(cluster_.append(1, "first").ok());
+  EXPECT_TRUE(founding(1).is_complete());
+}
+
+TEST_F(FirstStart, a_late_frame_from_the_lost_disk_of_a_founder_shuts_out_no_member) {
+  cluster_.crash(4);
+  ASSERT_TRUE(let_vote_alone(1));
+  const auto late = std::exchange(cluster_.held, {});
+  cluster_.wipe(1);
+  ASSERT_TRUE(let_vote_alone(1));
+
+  // Member 2 gets the frames with the founder's first number, and member 3 only its second number.
+  for (const SentMessage& m : late)
+    if (m.to == NodeId{2}) cluster_.deliver(m.to, m.frame);
+  cluster_.rule = drop([this](const SentMessage& m) {
+    return m.to == NodeId{3} || (m.from == NodeId{2} && status(2) == Status::kVoting);
+  });
+  ASSERT_TRUE(run_until_voting(2));
+  cluster_.rule = Cluster::isolate(2);
+  ASSERT_TRUE(run_until_voting(3));
+  cluster_.run_for(Duration::seconds(5));
+  ASSERT_TRUE(cluster_.elect(1).ok());
+
+  cluster_.rule = {};
+  cluster_.run_for(Duration::seconds(5));
+  ASSERT_TRUE(cluster_.append(1, "first").ok());
+  cluster_.run_for(Duration::seconds(5));
+  ASSERT_FALSE(cluster_.member(2).stopped.has_value());
+  EXPECT_EQ(founding(2), founding(1));
+}
+
+TEST_F(FirstStart, a_listener_that_has_heard_the_lost_disk_of_a_founder_follows_the_log) {
+  ASSERT_TRUE(let_vote_alone(1));
+  ASSERT_FALSE(founding(4).empty()) << "the listener has heard member 1";
+  cluster_.crash(4);
+  cluster_.wipe(1);
+  ASSERT_TRUE(let_vote_alone(2));
+  cluster_.boot(4);
+  cluster_.run_for(Duration::seconds(10));
+
+  // The listener has heard member 2 as well, and is away while the log begins.
+  cluster_.crash(4);
+  cluster_.rule = Cluster::isolate(3);
+  ASSERT_TRUE(run_until_voting(1));
+  cluster_.rule = {};
+  cluster_.run_for(Duration::seconds(10));
+  ASSERT_TRUE(cluster_.elect(1).ok());
+  ASSERT_TRUE(cluster_.append(1, "first").ok());
+  cluster_.boot(4);
+  cluster_.run_for(Duration::seconds(10));
+  ASSERT_FALSE(cluster_.member(4).stopped.has_value());
+  EXPECT_EQ(founding(4), founding(1));
+}
+
+TEST_F(FirstStart, a_member_that_recovers_before_any_election_has_a_complete_founding) {
+  cluster_.run_for(Duration::seconds(10));
+  cluster_.wipe(3);
+  ASSERT_TRUE(run_until_voting(3));
+  EXPECT_TRUE(founding(3).is_complete());
 }
 
 }  // namespace
