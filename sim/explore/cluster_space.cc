@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <ranges>
+#include <utility>
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
@@ -423,7 +424,15 @@ std::string ClusterSpace::violation(Words state) {
   const View now = view(state);
   const std::string& violation = rulings_[now.ruling].violation;
   if (!violation.empty() || fair_run_ == nullptr) return violation;
-  return fair_run_->stuck(now.locals, now.flying);
+  if (connected()) return fair_run_->stuck(now.locals, now.flying);
+  // Frames are numbered in the order in which this search has met them.  Sorting them by content
+  // makes the fair run depend only on the state, so that a replay takes the same one.
+  std::vector<Message> flying(now.flying.begin(), now.flying.end());
+  std::ranges::sort(flying, {}, [this](Message message) {
+    const Fingerprint& worth = members_.worth_of_message(message);
+    return std::pair(worth.high, worth.low);
+  });
+  return fair_run_->stuck(now.locals, flying);
 }
 
 bool ClusterSpace::breaks_rule(Words state) {

@@ -4,7 +4,7 @@
 // in a fair run.  In a fair run, nothing more fails, the nodes are started, all frames (messages)
 // arrive, and time passes.
 //
-// Only one fair run is tried from each state.  It delivers all frames, oldest first, and fires the
+// Only one fair run is tried from each state.  It delivers all frames, one by one, and fires the
 // alarms (timers) of all nodes only when no frame is left.  A state is "stuck" if this run does not
 // reach the goal.  The check does not notice if some other fair run would fail to reach it.
 

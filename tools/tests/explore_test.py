@@ -108,7 +108,7 @@ def schedule(folder):
     for name, what in (("elected", "wipe=2,crash=1"), ("running", "elect=1,wipe=2")):
         linked = call("explore", name, "--budget", what, "--links", "connections", "--liveness", "--save", "s", cwd=folder)
         expect_exit(linked, 11)
-        expect_exit(call("explore", "--replay", "s", cwd=folder), 0)
+        expect_exit(call("explore", "--replay", "s", cwd=folder), 11)
     both = call("explore", "running", "--replay", "s", cwd=folder)
     expect_exit(both, 2)
     check("takes the configuration from the file" in both.stderr, "two beginnings are refused", both)
@@ -208,9 +208,16 @@ def liveness(folder):
     stuck = call("explore", "running", "--budget", "wipe=2", "--liveness", "--save", "stuck.schedule", cwd=folder)
     expect_exit(stuck, 11)
     check("liveness: not all members vote" in stuck.stdout and "   2  wipe the disk of" in stuck.stdout, "found", stuck)
-    again = call("explore", "--replay", "stuck.schedule", cwd=folder)
-    expect_exit(again, 0)
-    check("nothing is wrong" in again.stdout, "nothing wrong is said there", again)
+    again = call("replay", "stuck.schedule", cwd=folder)
+    expect_exit(again, 11)
+    check("liveness: not all members vote" in again.stdout, "the replay is stuck too", again)
+    lines = (folder / "stuck.schedule").read_text().splitlines(keepends=True)
+    (folder / "earlier").write_text("".join(lines[:-1]))
+    expect_exit(call("replay", "earlier", cwd=folder), 0)
+    lines.remove("liveness\n")
+    (folder / "plain").write_text("".join(lines))
+    expect_exit(call("explore", "--replay", "plain", cwd=folder), 0)
+    expect_exit(call("explore", "--replay", "plain", "--liveness", cwd=folder), 11)
 
 
 def usage(folder):

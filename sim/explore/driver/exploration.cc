@@ -98,6 +98,16 @@ bool play_until(SchedulePlayer& player,
   return true;
 }
 
+// Returns true if the fast engine's event `name` is the one that the reference engine has played.
+bool is_same_event(const Members& members, EventName name, const PlayedEvent& played) {
+  const Named named = Named::of(name);
+  if (named.kind != played.event.kind || named.variant != played.event.variant) return false;
+  if (!is_delivery(named.kind))
+    return named.node == played.event.node && named.argument == played.event.argument;
+  const auto& sent = members.message(named.argument);
+  return sent.to == played.to && *sent.frame == played.frame;
+}
+
 class Exploration {
  public:
   Exploration(const Model& model, const SearchOptions& options, const Limits& limits)
@@ -364,6 +374,35 @@ Explored play_schedule(const Model& model,
   explored.confirmed = explored.result.violation.text = player.system().violation();
   if (!explored.confirmed.empty()) explored.result.ending = Ending::kViolation;
   return explored;
+}
+
+void check_liveness(const Model& model, Explored& played) {
+  HOLDFAST_REQUIRE(model.goal && played.confirmed.empty());
+  // A schedule that was edited by hand may deliver a frame that has no effect.
+  Reductions reductions = model.reductions;
+  reductions.idle_deliveries = false;
+  Members members(*model.code.node_factory, model.terms);
+  ClusterSpace space(members, *model.code.oracle, model.whole_bounds(), reductions);
+  Transitions start;
+  space.initial(start);
+  std::vector<std::uint32_t> state(std::from_range, start.next(0));
+  for (const PlayedEvent& event : played.counterexample) {
+    Transitions out;
+    space.successors(state, out);
+    std::size_t i = 0;
+    while (i < out.size() && !is_same_event(members, out.event(i), event))
+      ++i;
+    if (i == out.size()) {
+      played.unreachable = "the fast engine cannot play all events";
+      return;
+    }
+    state.assign_range(out.next(i));
+  }
+  FairRun fair_run(members, *model.goal);
+  space.ask_for(fair_run);
+  played.result.violation.text = space.violation(state);
+  played.is_stuck = !played.result.violation.text.empty();
+  if (played.is_stuck) played.result.ending = Ending::kViolation;
 }
 
 }  // namespace holdfast::explore

@@ -130,4 +130,8 @@ Explored play_schedule(const Model& model,
                        const std::vector<SystemEvent>& events,
                        Activity* activity = nullptr);
 
+// Tries the fair run (fair_run.h) from the state after the events of `played`, which is a result of
+// play_schedule() without a violation.  If that state is stuck, records this in `played`.
+void check_liveness(const Model& model, Explored& played);
+
 }  // namespace holdfast::explore

@@ -36,6 +36,8 @@ struct ScheduleReplay {
   // If true, every event and network message is printed, even if the system under test offers a
   // shorter description of the schedule.
   bool trace = false;
+  // If true, liveness is checked after the last event, even if the file does not ask for it.
+  bool liveness = false;
 };
 
 // Replays a schedule file, prints what happens, and returns the exit code.

@@ -278,8 +278,14 @@ tl::expected<LoadedSchedule, std::string> parse_schedule(const Explorables& subj
     known.push_back(setting);
   ModelSettings settings{.is_replay = true};
   auto line = body->begin();
-  while (line != body->end() && take_setting(line->words, known, settings))
-    ++line;
+  bool checks_liveness = false;
+  for (; line != body->end(); ++line) {
+    if (line->text() == "liveness") {
+      checks_liveness = true;
+    } else if (!take_setting(line->words, known, settings)) {
+      break;
+    }
+  }
   if (settings.name.empty()) {
     return tl::unexpected(std::string("it has no line 'configuration NAME'"));
   }
@@ -287,7 +293,7 @@ tl::expected<LoadedSchedule, std::string> parse_schedule(const Explorables& subj
   if (!subject) return tl::unexpected(subject.error());
   MadeModel model = (*subject)->model(settings);
   if (!model) return tl::unexpected(model.error());
-  LoadedSchedule schedule{.model = std::move(*model)};
+  LoadedSchedule schedule{.model = std::move(*model), .checks_liveness = checks_liveness};
   for (; line != body->end(); ++line) {
     const auto event = event_of(*schedule.model, line->words);
     if (!event) {
@@ -377,6 +383,7 @@ std::string schedule_of(const ExploreReport& report) {
       model.reductions.dead_frames ? "dropped" : "kept");
   for (const auto& [name, value] : model.schedule_settings)
     text += name + (value.empty() ? "" : " ") + value + "\n";
+  if (report.explored.is_stuck) text += "liveness\n";
   text += "\n# the script\n";
   std::vector<explore::PlayedEvent> events = report.explored.counterexample;
   if (report.fatal) events.push_back(*report.fatal);

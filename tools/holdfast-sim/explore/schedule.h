@@ -13,6 +13,7 @@
 //   marks on                  whether the log's members keep marks; `off` without this line
 //   budget elect=2,append=3   how often each kind of event may happen; for the log, this
 //                             includes the fixed events that lead to the search's initial state
+//   liveness                  after the last event, checks that the cluster works again
 //   boot 1                    member 1 boots
 //   elect 1                   member 1 performs the model's operation `elect`
 //   do job 1                  member 1 performs the model's operation `job`; `do` is needed if
@@ -53,6 +54,8 @@ struct LoadedSchedule {
   std::vector<explore::SystemEvent> events;
   // For each event, the number of its line in the file, counted from 1.
   std::vector<std::size_t> lines;
+  // True if the file has the line `liveness`.
+  bool checks_liveness = false;
 };
 
 // Reads a schedule file and builds its model.  An error message names the file and, where possible,

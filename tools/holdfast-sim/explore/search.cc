@@ -465,13 +465,17 @@ int replay_schedule_file(const Explorables& subjects, const ScheduleReplay& repl
   const auto schedule = load_schedule(subjects, replay.path);
   if (!schedule) return usage(schedule.error(), "replay");
   const ExploreModel& model = *schedule->model;
-  const explore::Explored played = play_guarded(*schedule, replay);
+  const bool checks_liveness = replay.liveness || schedule->checks_liveness;
+  if (checks_liveness && !model.goal) return usage(model.why_no_goal, "replay");
+  explore::Explored played = play_guarded(*schedule, replay);
+  const std::size_t count = played.counterexample.size();
+  if (checks_liveness && played.confirmed.empty() && count == schedule->events.size())
+    check_liveness(model, played);
   const explore::SearchOptions options;
   const ExploreReport report{.model = model,
                              .options = options,
                              .explored = played,
                              .exit_code = exit_code_of(model, played)};
-  const std::size_t count = played.counterexample.size();
   print_text("{}", model.timeline(played, replay.trace));
   if (!played.confirmed.empty()) {
     print_text(
@@ -483,6 +487,13 @@ int replay_schedule_file(const Explorables& subjects, const ScheduleReplay& repl
                              schedule->lines[count],
                              event_line(model, schedule->events[count])),
                  "replay");
+  } else if (!played.unreachable.empty()) {
+    return usage(fmt::format("{}: liveness is not checked, because {}; explore it again",
+                             replay.path,
+                             played.unreachable),
+                 "replay");
+  } else if (played.is_stuck) {
+    print_text("after {} events: {}\n", count, played.result.violation.text);
   } else {
     print_text("{} events, and nothing is wrong\n", count);
   }
@@ -500,8 +511,9 @@ int explore_command(const Explorables& subjects, const ExploreCommand& command) 
     return usage("--replay takes the configuration from the file; name none");
   }
   if (!command.replay.empty()) {
-    return replay_schedule_file(subjects,
-                                {command.program, command.replay, command.html, command.trace});
+    return replay_schedule_file(
+        subjects,
+        {command.program, command.replay, command.html, command.trace, command.options.liveness});
   }
   const auto searches = searches_of(subjects, command.settings);
   if (!searches) return usage(searches.error());
