@@ -90,6 +90,9 @@ foreach(case wipes swarm)
   set_tests_properties(slurm_${case} PROPERTIES LABELS long TIMEOUT 1800 RUN_SERIAL ON)
 endforeach()
 
+add_test(NAME capsules_current
+  COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/timeouts_test.py $<TARGET_FILE:holdfast-sim> current)
+
 # Builds a second simulator from a changed copy of the sources.
 add_test(NAME capsules_longer
   COMMAND python3 ${CMAKE_CURRENT_SOURCE_DIR}/timeouts_test.py $<TARGET_FILE:holdfast-sim> longer)

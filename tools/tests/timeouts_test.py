@@ -19,6 +19,7 @@ sys.path[:0] = [str(ROOT / "tools" / "lint"), str(ROOT / "tools" / "mutants")]
 from source_copy import SourceCopy  # noqa: E402
 from tree import Tree  # noqa: E402
 
+CAPSULES = sorted((ROOT / "scenarios" / "recorded").glob("*.plan"))
 SETTINGS = "scenarios/plan/cluster_options.cc"
 # Where a member gets its options, and every time among them is made longer.
 HERE = "  NodeOptions member = options;\n"
@@ -54,17 +55,23 @@ def core(program):
     return re.search(r"core (\w+)", said)[1]
 
 
+def current(_):
+    """A change of the protocol can outdate a recording; its first lines say how to record it again."""
+    check(len(CAPSULES) >= 5, "there are capsules")
+    for path in CAPSULES:
+        property_ = recorded(path, "property")
+        here = replay(sim_testing.PROGRAM, path)
+        check(here.returncode == 12 and property_ in here.stdout, f"{path.name} fails {property_} here", here)
+
+
 def longer(_):
-    capsules = sorted((ROOT / "scenarios" / "recorded").glob("*.plan"))
-    check(len(capsules) >= 5, "there are capsules")
     work = ROOT / "build" / "timeouts"
     slow = SourceCopy(ROOT, Tree(ROOT).files, work).build(slow_down)
     check(core(slow) != core(sim_testing.PROGRAM), "the two builds differ in what decides a run")
     parted, otherwise = 0, 0
-    for path in capsules:
+    for path in CAPSULES:
         property_ = recorded(path, "property")
         here, there = replay(sim_testing.PROGRAM, path), replay(slow, path)
-        check(here.returncode == 12 and property_ in here.stdout, f"{path.name} fails {property_} here", here)
         otherwise += fingerprint(here) != fingerprint(there)
         named = DIFFERS.search(there.stdout)
         parted += named is not None
@@ -76,8 +83,8 @@ def longer(_):
     # A run that is over before the first timer is due is the same in both.
     check(otherwise > 0, "longer times are seen in a run")
     check(parted > 0, "a run parts from what was recorded, and the event is named")
-    print(f"{len(capsules)} capsules, {otherwise} go otherwise, {parted} of them part from what was recorded")
+    print(f"{len(CAPSULES)} capsules, {otherwise} go otherwise, {parted} of them part from what was recorded")
 
 
 if __name__ == "__main__":
-    play({"longer": longer})
+    play({"current": current, "longer": longer})
