@@ -168,7 +168,8 @@ SLOW = [("marked-copy", "elect=1,append=0", *CONNECTIONS)] + unmarked([
     ("running", "append=1,wipe=1,alarm=1"),
     ("running", "append=2,wipe=1,alarm=1", *CONNECTIONS, *LIVENESS),
     ("blank", "crash=1", *LIVENESS),
-    ("blank", "wipe=1", *LIVENESS),
+    # The founders differ only in their ids, so this leaves out the lost disks of members 2 and 3.
+    ("blank", "wipe=1", "--where", "wipe=1", *LIVENESS, *DEPTH),
     ("blank", "crash=1,alarm=1", *CONNECTIONS, *LIVENESS),
     ("empty", "elect=1,append=1,wipe=1", *CONNECTIONS, *DEPTH),
     # Members 2 and 3 are alike while 1 coordinates: pairs with as many states.
