@@ -217,6 +217,17 @@ TEST_F(FirstStart, members_that_initialise_themselves_never_vote_in_an_older_for
   EXPECT_TRUE(founding(1).is_complete());
 }
 
+TEST_F(FirstStart, a_founder_that_crashes_as_it_begins_to_vote_keeps_its_number) {
+  ASSERT_TRUE(run_until_voting(1));
+  const Founding before = founding(1);
+  ASSERT_FALSE(before.empty() || before.is_complete());
+  cluster_.crash(1);
+  cluster_.boot(1);
+  ASSERT_TRUE(cluster_.run_until([&] { return status(1) == Status::kStarting; }));
+  ASSERT_TRUE(run_until_voting(1));
+  EXPECT_EQ(founding(1), before);
+}
+
 TEST_F(FirstStart, a_late_frame_from_the_lost_disk_of_a_founder_shuts_out_no_member) {
   cluster_.crash(4);
   ASSERT_TRUE(let_vote_alone(1));
