@@ -39,7 +39,9 @@ bool is_unused(const Members& members) {
 void join_founding(const Proposer::Wiring& w) {
   const std::uint32_t number = w.replica.image().metadata().founder_number;
   const Founding own(w.options.self, number, w.options.membership.founders().quorum());
-  w.replica.hear_founding(own.as_provisional());
+  // A log in an older format may still have members of 0.4.0, which cannot read a provisional one.
+  const MemberListPtr& list = w.members.list();
+  w.replica.hear_founding(list && list->format < kFormat5 ? own : own.as_provisional());
 }
 
 void add_testimonies(StateHash& hash, const std::vector<Proposer::PeerStatus>& heard) {

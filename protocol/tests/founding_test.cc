@@ -285,5 +285,18 @@ TEST_F(FirstStart, a_member_that_recovers_before_any_election_has_a_complete_fou
   EXPECT_TRUE(founding(3).is_complete());
 }
 
+TEST(LateFounder, adds_no_provisional_number_to_a_log_in_an_older_format) {
+  const auto make_old = [seeded = 0](Metadata& metadata) mutable {
+    with_format(kFormat5 - 1)(metadata);
+    metadata.founding = {};
+    if (++seeded == 3) metadata.status = Status::kStarting;
+  };
+  Cluster cluster({.members = 3, .edit_directory = make_old});
+  cluster.run_for(Duration::seconds(5));
+  ASSERT_EQ(cluster.image(3).metadata().status, Status::kVoting);
+  const Founding& founding = cluster.node(3).members().founding();
+  EXPECT_EQ(founding.without_provisional_numbers(), founding);
+}
+
 }  // namespace
 }  // namespace holdfast::test
