@@ -39,6 +39,13 @@ Position learned_end(const Node& node) {
   return node.image().first_missing(Position{});
 }
 
+// The result changes whenever the listener gets a reply or asks another machine.
+StateName state_of_listener(const Node& node) {
+  StateHash hash;
+  node.listener().add_state(hash);
+  return hash.name();
+}
+
 std::size_t size_of_entry(const std::optional<Action>& record) {
   return record && record->value && record->value->bytes ? record->value->bytes->size() : 0;
 }
@@ -371,14 +378,15 @@ void RecoveryWatch::await_position(Ailment ailment, NodeId id, Position goal) {
 void RecoveryWatch::suffer(Ailment ailment, NodeId id, Position goal) {
   const Instant now = context_.world.now();
   const auto [found, is_new] =
-      episodes_.try_emplace({ailment, id}, Episode{now, Duration(), goal, now});
+      episodes_.try_emplace({ailment, id}, Episode{now, Duration(), goal, now, {}});
   Episode& episode = found->second;
   episode.seen = now;
   // Unlike TCP, the network of a run without clients loses frames and keeps the connection.  For a
   // listener that waits for such a frame, the fault lasts until it asks again.
   if (ailment == Ailment::kListenerLag && context_.options.clients.on == 0) {
-    if (is_new) episode.bytes_sent = bytes_sent_by(id);
-    if (episode.bytes_sent == bytes_sent_by(id))
+    const StateName listener = state_of_listener(node(id));
+    if (is_new) episode.listener = listener;
+    if (episode.listener == listener)
       episode.bound =
           std::max(episode.bound, now - episode.since + bound_of(ailment, id, episode.goal));
   }
@@ -408,13 +416,6 @@ std::vector<std::string> RecoveryWatch::meters() const {
 }
 
 // --- The bounds.
-
-std::uint64_t RecoveryWatch::bytes_sent_by(NodeId id) const {
-  std::uint64_t bytes = 0;
-  for (const NodeId to : context_.machines.members())
-    bytes += to == id ? 0 : context_.world.bytes_sent(id, to);
-  return bytes;
-}
 
 // Returns the longest time by which chance delays a frame.  On a link that keeps the order of its
 // frames, a late duplicate delays those behind it.  Connections have no duplicates.

@@ -17,6 +17,8 @@
 #include <utility>
 #include <vector>
 
+#include "protocol/env/state_hash.h"
+
 #include "scenarios/cluster/machines/cluster_context.h"
 #include "scenarios/cluster/machines/disk_damage.h"
 #include "scenarios/cluster/open_links.h"
@@ -81,8 +83,8 @@ class RecoveryWatch {
     // For an ailment that ends at a position of the log: that position.
     Position goal;
     Instant seen;
-    // What the machine had sent at `since`.
-    std::uint64_t bytes_sent = 0;
+    // The state of the machine's Listener at `since`.
+    StateName listener;
   };
 
   const Node& node(NodeId id) const { return *context_.machines.node(id); }
@@ -99,7 +101,6 @@ class RecoveryWatch {
   void await_position(Ailment ailment, NodeId id, Position goal);
   void suffer(Ailment ailment, NodeId id, Position goal = {});
   Duration bound_of(Ailment ailment, NodeId id, Position goal) const;
-  std::uint64_t bytes_sent_by(NodeId id) const;
   Duration longest_delay() const;
   Duration turn() const;
   Duration time_for_bytes_left() const;
