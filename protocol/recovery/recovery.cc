@@ -37,11 +37,11 @@ bool is_unused(const Members& members) {
 
 // Adds this founder's random number to the founding (protocol/model/founding.h).
 void join_founding(const Proposer::Wiring& w) {
+  // A log in an older format may have members of 0.4.0, which cannot read a provisional number.
+  if (w.members.list() && w.members.list()->format < kFormat5) return;
   const std::uint32_t number = w.replica.image().metadata().founder_number;
   const Founding own(w.options.self, number, w.options.membership.founders().quorum());
-  // A log in an older format may still have members of 0.4.0, which cannot read a provisional one.
-  const MemberListPtr& list = w.members.list();
-  w.replica.hear_founding(list && list->format < kFormat5 ? own : own.as_provisional());
+  w.replica.hear_founding(own.as_provisional());
 }
 
 void add_testimonies(StateHash& hash, const std::vector<Proposer::PeerStatus>& heard) {
@@ -345,7 +345,8 @@ void Recovery::attend_first_start() {
   // member has lost may then have voted, so the member must recover.
   if (starting && voting > 0 && !outnumbered()) {
     w_.ports.tracer.reach(Point::kVotingFollows);
-    if (w_.members.list()) join_founding(w_);
+    // A log that began without a founding never gets one.
+    if (!w_.members.founding().empty()) join_founding(w_);
     w_.replica.become_voting();
     return;
   }

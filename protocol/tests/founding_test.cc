@@ -285,17 +285,32 @@ TEST_F(FirstStart, a_member_that_recovers_before_any_election_has_a_complete_fou
   EXPECT_TRUE(founding(3).is_complete());
 }
 
-TEST(LateFounder, adds_no_provisional_number_to_a_log_in_an_older_format) {
-  const auto make_old = [seeded = 0](Metadata& metadata) mutable {
-    with_format(kFormat5 - 1)(metadata);
-    metadata.founding = {};
-    if (++seeded == 3) metadata.status = Status::kStarting;
+// Returns the founding of member 3 after it has joined two members that already vote.  Of these,
+// only member 1 may have a number.
+Founding founding_of_late_member(std::uint32_t format, bool has_founding) {
+  const auto edit = [=, seeded = 0](Metadata& metadata) mutable {
+    with_format(format)(metadata);
+    if (++seeded > 1 || !has_founding) metadata.founding = {};
+    if (seeded == 3) metadata.status = Status::kStarting;
   };
-  Cluster cluster({.members = 3, .edit_directory = make_old});
+  Cluster cluster({.members = 3, .edit_directory = edit});
   cluster.run_for(Duration::seconds(5));
-  ASSERT_EQ(cluster.image(3).metadata().status, Status::kVoting);
-  const Founding& founding = cluster.node(3).members().founding();
-  EXPECT_EQ(founding.without_provisional_numbers(), founding);
+  EXPECT_EQ(cluster.image(3).metadata().status, Status::kVoting);
+  return cluster.node(3).members().founding();
+}
+
+TEST(LateFounder, completes_the_founding) {
+  EXPECT_TRUE(founding_of_late_member(kFormat5, true).is_complete());
+}
+
+TEST(LateFounder, adds_no_number_to_a_log_in_an_older_format) {
+  const Founding founding = founding_of_late_member(kFormat5 - 1, true);
+  EXPECT_FALSE(founding.empty());
+  EXPECT_FALSE(founding.is_complete());
+}
+
+TEST(LateFounder, adds_no_number_to_a_log_without_a_founding) {
+  EXPECT_TRUE(founding_of_late_member(kFormat5, false).empty());
 }
 
 }  // namespace
