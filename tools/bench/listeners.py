@@ -40,6 +40,13 @@ def status_of(cluster: Growing, listener: int) -> dict[str, Any]:
     return status
 
 
+def learned_by(cluster: Growing, listener: int) -> float:
+    """From the metrics, because the status may first wait for the members' answers."""
+    with urllib.request.urlopen(f"http://{cluster.http[listener]}/metrics", timeout=5) as answer:
+        lines = answer.read().decode().splitlines()
+    return float(next(line for line in lines if line.startswith("holdfast_learned")).split()[-1])
+
+
 def depth_of(status: dict[str, Any]) -> int:
     return int((status["learns_from"] or {"depth": 0})["depth"])
 
@@ -124,14 +131,13 @@ def kill_an_upstream(cluster: Growing, listeners: list[int], rate: int) -> None:
         time.sleep(3)
         cluster.kill(victim)
         killed = time.monotonic()
-        last = max(status_of(cluster, each)["learned"] for each in listeners if each != victim)
+        last = max(learned_by(cluster, each) for each in listeners if each != victim)
         waited: dict[int, float] = {}
         while len(waited) < len(orphans):
             if time.monotonic() > killed + 25:
                 raise Failed(f"of {len(orphans)} listeners only {len(waited)} went on")
             for each in orphans:
-                status = status_of(cluster, each)
-                if each not in waited and depth_of(status) > 0 and status["learned"] > last:
+                if each not in waited and learned_by(cluster, each) > last:
                     waited[each] = time.monotonic() - killed
         load.terminate()
     what = "a member" if victim <= 3 else "a listener"
