@@ -233,7 +233,7 @@ class Etcd(System):
     scheme = "http"
     # What its load is told besides.
     files = ()
-    # docs/reference/performance.md has the reasons.
+    # docs/internals/benchmarks.md has the reasons.
     tuning = ("--backend-batch-interval=1s", "--backend-batch-limit=100000", f"--quota-backend-bytes={8 << 30}",
               "--experimental-backend-bbolt-freelist-type=map")
     can_be_distant = True
@@ -307,7 +307,7 @@ class ZooKeeper(System):
     packages = "zookeeper libzookeeper-st-dev"
     # Its leader looks for its followers every 2 s.
     settles = 3
-    # docs/reference/performance.md has the reasons.
+    # docs/internals/benchmarks.md has the reasons.
     tuning = ("-Xms2g", "-Xmx2g", "-XX:+UseParallelGC", "-Dzookeeper.snapCount=10000000", "-Dzookeeper.digest.enabled=false",
               "-Dzookeeper.commitProcessor.numWorkerThreads=0", "-Dzookeeper.commitProcessor.maxCommitBatchSize=100")
 
