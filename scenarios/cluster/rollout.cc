@@ -75,9 +75,12 @@ class Rollout::Life final : public Process, private Network {
   // format is in the memory of some member before it is in a frame or on a disk.
   void note_format() {
     const Node* const node = cluster_.node(id_);
-    if (node == nullptr || !node->is_open()) return;
-    if (node->image().metadata().stored_format() > rollout_.release_.newest_format())
+    if (node == nullptr) return;
+    if (node->is_open() &&
+        node->image().metadata().stored_format() > rollout_.release_.newest_format()) {
       rollout_.expect_newer_format();
+    }
+    // A member that has just stopped is no longer open, but may have written the format.
     machine_.may_hold_newer_format = rollout_.has_newer_format_;
   }
 
