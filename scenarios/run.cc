@@ -519,7 +519,10 @@ class Run {
     const std::vector<NodeId> ids = member_ids();
     // A member of an earlier release is only asked to catch up, and need not read the log.
     for (const NodeId id : ids) {
-      if (!is_earlier(id)) judge.require_read(id);
+      if (!is_earlier(id)) {
+        judge.require_read(id);
+        readers_ = readers_ | NodeSet::of(id);
+      }
       with_earlier(id, [&](EarlierMember& member) {
         catching_up_ = catching_up_ | NodeSet::of(id);
         member.catch_up_then([this, id] { catching_up_ = catching_up_ - NodeSet::of(id); });
@@ -544,7 +547,9 @@ class Run {
             id, [&](Application& own) { own.persist_until_read(judge.end(), read_level(id)); });
       }
     }
-    if (met()) return true;
+    // A machine that has been upgraded meanwhile must read too.
+    const auto is_left_out = [&](NodeId id) { return !is_earlier(id) && !readers_.contains(id); };
+    if (met()) return std::ranges::none_of(ids, is_left_out) || read_everything();
     excuse_if_disks_were_lost();
     if (!is_cut_short()) judge.report_missing_reads();
     return false;
@@ -614,13 +619,13 @@ class Run {
             std::to_string(allowed));
   }
 
-  // Returns the machines that have adopted the latest member list, and are not in it.
+  // Returns the machines that have read the log and adopted the latest list, and are not in it.
   std::vector<NodeId> listeners() {
     const properties::Facts& facts = cluster_.judge_set().facts();
     const auto& latest = *facts.chosen().lists().rbegin();
     std::vector<NodeId> ids = member_ids();
     std::erase_if(ids, [&](NodeId id) {
-      return cluster_.node(id) == nullptr || is_earlier(id) ||
+      return cluster_.node(id) == nullptr || !readers_.contains(id) ||
              facts.replica(id).version != latest.first ||
              latest.second.members.contains(*facts.member(id));
     });
@@ -741,6 +746,8 @@ class Run {
   NodeSet must_vote_;
   // The members of an earlier release that are catching up for the run's final read of the log.
   NodeSet catching_up_;
+  // The machines that had to read the whole log, which are all that ran the current code by then.
+  NodeSet readers_;
   // The result of the latest attempt at the commands that must work after all faults have ended
   // (cluster/last_commands.h).  It is empty until that attempt has ended.
   std::optional<LastFailure> last_commands_;

@@ -47,8 +47,12 @@ class Upgrades(unittest.TestCase):
         self.assertIn("takeover with a finish half done", seeds)
         self.assertEqual([name for name, count in seeds.items() if count == 0], [])
 
-    def test_no_member_goes_back_after_it_has_stopped_during_a_finish(self):
-        self.play("replay", pathlib.Path(__file__).resolve().with_name("stop_during_finish.plan"))
+    def test_runs_that_once_failed_pass(self):
+        plans = sorted(pathlib.Path(__file__).resolve().parent.glob("regress/*.plan"))
+        self.assertTrue(plans)
+        for plan in plans:
+            with self.subTest(plan.name):
+                self.play("replay", plan)
 
     def test_both_releases_change_the_members(self):
         deeds = ("elected", "members_changed", "members_stored", "listening", "feeding")
