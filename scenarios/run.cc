@@ -511,6 +511,12 @@ class Run {
     return rollout_ && (rollout_->has_earlier(id) || rollout_->member(id) != nullptr);
   }
 
+  // Returns true if a machine has been upgraded since the last reads began, and so has yet to read.
+  bool has_late_upgrade() {
+    return std::ranges::any_of(
+        member_ids(), [&](NodeId id) { return !is_earlier(id) && !readers_.contains(id); });
+  }
+
   // Phase 3: with no fault left, every machine must read the log, unless too many disks were lost.
   bool read_everything() {
     if (is_cut_short()) return false;
@@ -547,9 +553,7 @@ class Run {
             id, [&](Application& own) { own.persist_until_read(judge.end(), read_level(id)); });
       }
     }
-    // A machine that has been upgraded meanwhile must read too.
-    const auto is_left_out = [&](NodeId id) { return !is_earlier(id) && !readers_.contains(id); };
-    if (met()) return std::ranges::none_of(ids, is_left_out) || read_everything();
+    if (met()) return !has_late_upgrade() || read_everything();
     excuse_if_disks_were_lost();
     if (!is_cut_short()) judge.report_missing_reads();
     return false;
@@ -671,6 +675,10 @@ class Run {
     };
     run_until([&] { return std::ranges::all_of(listeners(), has_written); }, events_for_a_wait());
     if (is_cut_short()) return;
+    if (has_late_upgrade()) {
+      if (read_everything()) check_listeners_disks();
+      return;
+    }
     const std::vector<NodeId> ids = listeners();
     for (const NodeId id : ids) {
       world_.crash(id, {});
