@@ -280,6 +280,7 @@ TEST_F(CatchUpTest, BeginMayBeOnePastTheEnd) {
   EXPECT_EQ(cluster.image(3).begin().position, Position{4});
   EXPECT_EQ(cluster.image(3).end(), Position{3});
   cluster.rule = {};
+  ASSERT_TRUE(cluster.run_until([&] { return cluster.node(3).is_ready(); }));
   ASSERT_TRUE(cluster.elect(3).ok());
   EXPECT_EQ(cluster.append(3, "x").position, Position{5});
   agree(cluster);

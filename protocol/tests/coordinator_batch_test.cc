@@ -30,7 +30,7 @@ std::vector<Later<WriteResult>> append_together(Cluster& cluster,
     for (const std::string& text : texts) {
       all.push_back(std::make_shared<std::optional<WriteResult>>());
       node.scheduler().spawn([&cluster, text, later = all.back()] {
-        *later = cluster.member(1).writer->append(test::text(text), {});
+        *later = cluster.writer(1).append(test::text(text), {});
       });
     }
   });

@@ -40,7 +40,7 @@ Later<WriteResult> start_append(Cluster& cluster,
                                 std::string bytes,
                                 IdempotencyKey k) {
   return cluster.spawn(id, [&cluster, id, bytes = std::move(bytes), k](Node&) {
-    return cluster.member(id).writer->append(text(bytes), k);
+    return cluster.writer(id).append(text(bytes), k);
   });
 }
 
@@ -167,8 +167,8 @@ TEST_F(LogTest, ACancelledAppendMayHappenAndHarmsNobody) {
   // decided.
   std::vector<Fiber> fibers;
   for (const std::uint64_t n : {1, 2}) {
-    fibers.push_back(node.scheduler().spawn(
-        [&, n] { cluster.member(1).writer->append(text("cancelled"), key(n)); }));
+    fibers.push_back(
+        node.scheduler().spawn([&, n] { cluster.writer(1).append(text("cancelled"), key(n)); }));
   }
   node.on_alarm();
   for (Fiber& fiber : fibers)
@@ -191,8 +191,7 @@ TEST_F(LogTest, ACancelledFiberThatJoinedAnAppendLeavesItAlone) {
   cluster.rule = drop_writes_of(1);
   const auto first = start_append(cluster, 1, "a", key(1));
   Node& node = cluster.node(1);
-  Fiber second =
-      node.scheduler().spawn([&] { cluster.member(1).writer->append(text("a"), key(1)); });
+  Fiber second = node.scheduler().spawn([&] { cluster.writer(1).append(text("a"), key(1)); });
   node.on_alarm();
   EXPECT_TRUE(cluster.reached(Point::kAppendJoined));
   second.cancel();
@@ -206,7 +205,7 @@ TEST_F(LogTest, ACancelledStartIsNotStarted) {
   Cluster cluster;
   ASSERT_TRUE(cluster.elect(1).ok());
   Node& node = cluster.node(1);
-  Fiber start = node.scheduler().spawn([&] { cluster.member(1).writer->start(); });
+  Fiber start = node.scheduler().spawn([&] { cluster.writer(1).start(); });
   node.on_alarm();
   start.cancel();
   node.on_alarm();

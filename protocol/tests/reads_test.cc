@@ -83,7 +83,7 @@ TEST(Reads, AReadThatATruncationOvertakesFailsAsTruncated) {
   cluster.run_for(Duration::milliseconds(5));
   ASSERT_FALSE(read->has_value()) << "it waits for the disk";
   const auto truncated =
-      cluster.spawn(1, [&](Node&) { return cluster.member(1).writer->truncate(Position{15}); });
+      cluster.spawn(1, [&](Node&) { return cluster.writer(1).truncate(Position{15}); });
   cluster.wait(truncated);
   cluster.member(1).disk.complete(Lane::kCommit);
   cluster.run_for(Duration::milliseconds(5));

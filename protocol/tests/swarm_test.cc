@@ -146,7 +146,7 @@ class History {
     if (!usable(id)) return;
     const std::uint64_t end = cluster_.image(id).voting_end().value;
     const Position to{end > back ? end - back : 0};
-    cluster_.spawn(id, [this, id, to](Node&) { return cluster_.member(id).writer->truncate(to); });
+    cluster_.spawn(id, [this, id, to](Node&) { return cluster_.writer(id).truncate(to); });
   }
 
   void crash(std::uint8_t id) {

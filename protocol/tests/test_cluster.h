@@ -355,6 +355,11 @@ class Cluster {
 
   const LogImage& image(std::uint8_t id) { return node(id).image(); }
 
+  Log::Writer& writer(std::uint8_t id) {
+    HOLDFAST_REQUIRE(member(id).writer.has_value(), "the member is not ready", id);
+    return *member(id).writer;
+  }
+
   bool up(std::uint8_t id) { return member(id).node != nullptr; }
 
   // --- boots and crashes
@@ -519,14 +524,14 @@ class Cluster {
   }
 
   Later<ElectResult> start_elect(std::uint8_t id) {
-    return spawn(id, [this, id](Node&) { return member(id).writer->start(); });
+    return spawn(id, [this, id](Node&) { return writer(id).start(); });
   }
 
   ElectResult elect(std::uint8_t id) { return wait(start_elect(id)); }
 
   Later<WriteResult> start_append(std::uint8_t id, std::string bytes) {
     return spawn(id, [this, id, bytes = std::move(bytes)](Node&) {
-      return member(id).writer->append(text(bytes), {});
+      return writer(id).append(text(bytes), {});
     });
   }
 
@@ -535,7 +540,7 @@ class Cluster {
   }
 
   WriteResult truncate(std::uint8_t id, Position to) {
-    return wait(spawn(id, [this, id, to](Node&) { return member(id).writer->truncate(to); }));
+    return wait(spawn(id, [this, id, to](Node&) { return writer(id).truncate(to); }));
   }
 
   ReadResult<std::vector<Entry>> read(std::uint8_t id, std::uint64_t from, std::uint64_t to) {

@@ -20,7 +20,7 @@ class AppendAll : public ::testing::Test {
     for (std::uint64_t sequence = first + 1; sequence <= last; ++sequence)
       request.more.push_back({request.entry, {7, sequence}});
     return cluster_.wait(cluster_.spawn(
-        1, [&](Node& node) { return append_all(node, *cluster_.member(1).writer, request, {}); }));
+        1, [&](Node& node) { return append_all(node, cluster_.writer(1), request, {}); }));
   }
 
   test::Cluster cluster_;
@@ -50,7 +50,7 @@ TEST_F(AppendAll, AnEntryDoesNotComeBehindLaterOnes) {
 
 TEST_F(AppendAll, AnEntryDoesNotComeBehindOneInFlight) {
   const auto later = cluster_.spawn(1, [&](Node&) {
-    return cluster_.member(1).writer->append(test::text("x"), {7, 2});
+    return cluster_.writer(1).append(test::text("x"), {7, 2});
   });
   const auto late = append(1, 1, {.last_sequence = 2});
   ASSERT_TRUE(late[0].failed);
@@ -84,7 +84,7 @@ TEST_F(AppendAll, AKeyThatMayBeAmongLostEntriesIsRefused) {
 
   std::vector<KeyedEntry> filler(cluster_.node(1).options().key_positions, {test::text("x"), {}});
   cluster_.wait(
-      cluster_.spawn(1, [&](Node&) { return cluster_.member(1).writer->append_many({}, filler); }));
+      cluster_.spawn(1, [&](Node&) { return cluster_.writer(1).append_many({}, filler); }));
   const auto late = append(1, 1, {});
   ASSERT_TRUE(late[0].failed);
   EXPECT_TRUE(late[0].failed->is_too_old);
