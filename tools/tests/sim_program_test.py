@@ -178,12 +178,16 @@ def usage(folder):
 
 def kill(folder):
     """Ctrl-C: the summary of what was done, and exit 130."""
-    program = start("run", "--seed", 1, "--seeds", 1000000000, cwd=folder, start_new_session=True)
-    time.sleep(4)
-    os.killpg(program.pid, signal.SIGINT)
-    out, err = program.communicate(timeout=120)
-    check(program.returncode == 130, f"exit {program.returncode}, not 130:\n{out[-3000:]}\n{err}")
-    seeds = re.search(r"^  seeds +([\d,]+) \(", out, re.M)
+    # With sanitizers, or on a busy machine, the first seed can take longer than a few seconds.
+    for seconds in (4, 60):
+        program = start("run", "--seed", 1, "--seeds", 1000000000, cwd=folder, start_new_session=True)
+        time.sleep(seconds)
+        os.killpg(program.pid, signal.SIGINT)
+        out, err = program.communicate(timeout=120)
+        check(program.returncode == 130, f"exit {program.returncode}, not 130:\n{out[-3000:]}\n{err}")
+        seeds = re.search(r"^  seeds +([\d,]+) \(", out, re.M)
+        if not seeds or seeds.group(1) != "0":
+            break
     check("interrupted" in out and seeds and int(seeds.group(1).replace(",", "")) > 0, f"no summary:\n{out}\n{err}")
     fingerprint = re.search(r"^fingerprint [0-9a-f]{16}$", out, re.M)
     check(fingerprint, f"no fingerprint:\n{out}")

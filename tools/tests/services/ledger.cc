@@ -11,12 +11,14 @@
 // the command, and the queries `abort` and `recurse` crash.
 
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <cstdint>
 #include <cstdlib>
 #include <deque>
 #include <filesystem>
 #include <fstream>
+#include <functional>
 #include <map>
 #include <random>
 #include <stdexcept>
@@ -104,12 +106,9 @@ class Ledger {
   std::string grow(std::uint64_t blocks, std::uint64_t seed) {
     std::mt19937_64 random(seed);
     for (; blocks > 0; --blocks) {
-      std::string& block = filler_.emplace_back(1024, '\0');
-      std::uint64_t bits = 0;
-      for (std::size_t i = 0; i < block.size(); ++i) {
-        bits = i % 8 == 0 ? random() : bits >> 8;
-        block[i] = static_cast<char>(bits);
-      }
+      std::array<std::uint64_t, 128> words;
+      std::ranges::generate(words, std::ref(random));
+      filler_.emplace_back(reinterpret_cast<const char*>(words.data()), sizeof words);
     }
     return std::to_string(filler_.size());
   }

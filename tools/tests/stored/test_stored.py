@@ -175,7 +175,14 @@ def formats_of(cluster, members):
 
 def await_migration(cluster):
     """A change of the settings waits until the log has migrated itself."""
-    call(cluster, "retention hold", "waiting", "--from", read(cluster)[-1][0])
+    def holds():
+        # This can fail, because a service may truncate the log between the two calls.
+        end = max((row.get("end") or 0 for row in cluster.statuses().values()), default=0)
+        return subprocess.run(
+            [cluster.programs / "holdfast", "retention", "hold", "waiting", "--from", str(end),
+             "--config", cluster.client_config], timeout=PATIENCE).returncode == DONE
+
+    wait_until(holds, "the log takes a hold", cluster)
     call(cluster, "retention release", "waiting")
 
 
