@@ -24,8 +24,9 @@ def replace(file):
 
 def append(cluster, name):
     entries = [f"{name} {number}".ljust(100, ".") for number in range(100)]
-    done = cluster.call("append", "--in-flight", 100, WAIT, stdin="\n".join(entries) + "\n")
-    assert done.returncode == DONE, done
+    # One at a time, because a stream may fail an entry when the coordinator stops under it.
+    done = cluster.call("append", WAIT, stdin="\n".join(entries) + "\n")
+    assert done.returncode == DONE, done.stderr
     return entries
 
 
