@@ -103,6 +103,8 @@ def test_a_member_without_enough_threads_names_the_limit(new_cluster, programs):
     for limit in range(1000):
         cluster.log(1).unlink(missing_ok=True)
         limited = chaos(programs, HOLDFAST_CHAOS_THREADS=str(limit))
+        # A gRPC server that lacks threads cannot be shut down, so the member exits without that.
+        limited["ASAN_OPTIONS"] += ":detect_leaks=0"
         cluster.start(1, environment=os.environ | limited)
         wait_until(lambda: cluster.ended() or "event=ready" in cluster.log(1).read_text(),
                    "the member ends or is ready", cluster)
