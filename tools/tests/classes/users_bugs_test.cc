@@ -47,7 +47,7 @@ class Stock {
     }
     std::int64_t wanted = 0;
     if (bug_ == Bug::kThrows) wanted = std::stoi(std::string(command.bytes));
-    if (!(std::istringstream(std::string(command.bytes)) >> wanted)) return "error";
+    if (!(std::istringstream(std::string(command.bytes)) >> wanted) || wanted < 0) return "error";
     if (wanted > items_ && bug_ != Bug::kOverdraws) return "short";
     items_ -= wanted;
     command.emit(std::to_string(-wanted));
