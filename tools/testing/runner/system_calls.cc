@@ -23,6 +23,8 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
+#include "real/wire/descriptor.h"
+
 namespace holdfast::tools {
 namespace {
 
@@ -184,8 +186,6 @@ std::string_view read_about(pid_t thread, const char* name, std::span<char> buff
 
 std::string_view system_call_name(long number) {
   static constexpr std::pair<long, std::string_view> kNames[] = {
-#include "real/wire/descriptor.h"
-
 #include "system_call_names.inc"
   };
   for (const auto& [known, name] : kNames)
