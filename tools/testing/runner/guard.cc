@@ -234,6 +234,10 @@ class Guard final : public testing::DeterminismGuard {
     thrown_at_ = this_stack();
   }
 
+  // To report an error, UBSan reads its options and the program's files, and may exit.  It does not
+  // say when it has finished, so the guard allows all that until the step ends.
+  void on_ubsan_report() { step_of_ubsan_ = steps_.load(); }
+
  private:
   enum class State : std::uint8_t { kRunning, kStopped, kEnded };
 
@@ -250,6 +254,8 @@ class Guard final : public testing::DeterminismGuard {
   [[noreturn]] static void on_terminate();
   [[noreturn]] void stop(std::string_view text, int signal);
   void enter(State state);
+
+  bool is_ubsan_reporting() const { return step_of_ubsan_ == steps_; }
 
   void start_thread();
   void supervise();
@@ -292,6 +298,8 @@ class Guard final : public testing::DeterminismGuard {
   std::string_view refused_call_;
   // Either thread writes this, just before the run stops.
   std::array<char, 600> look_text_{};
+  // Either thread writes the number of the last step in which UBSan has reported an error.
+  std::atomic<std::uint64_t> step_of_ubsan_ = UINT64_MAX;
   // True if free() has just opened a file, so that the next Escape::kLook is its read of that file.
   bool free_reads_next_ = false;
 };
@@ -336,7 +344,9 @@ void Guard::stop(std::string_view text, int signal) {
     ::pause();
 }
 
-void Guard::on_signal(int signal, siginfo_t* info, void* context) {
+// AddressSanitizer would look up the thread's stack before the call of stop(), with a system call
+// that a service must not make.
+[[gnu::no_sanitize_address]] void Guard::on_signal(int signal, siginfo_t* info, void* context) {
   if (Guard* const guard = guard_here) {
     if (const char* const text = guard->objection_) guard->stop(text, 0);
     guard->stop(text_of_fault(*info, context), signal);
@@ -362,6 +372,7 @@ void Guard::on_terminate() {
 const char* Guard::objection_to_look(std::string_view function, const char* argument) {
   if (options_.allows_environment || running_->kind != RunningCode::Kind::kDeterministic)
     return nullptr;
+  if (is_ubsan_reporting()) return nullptr;
   std::array<char, 200> quoted{};
   if (argument != nullptr) std::snprintf(quoted.data(), quoted.size(), "\"%.190s\"", argument);
   std::ranges::replace_if(
@@ -462,11 +473,13 @@ const char* Guard::objection_to_call(const HeldCall& call) {
 void Guard::answer_call() {
   const auto call = receive_call(listener_, thread_id_);
   if (!call) return;
+  // Before its first report, UBSan starts up without calling __ubsan_on_report().
+  if (call->is_of_ubsan) on_ubsan_report();
   const char* const text = objection_to_call(*call);
   // Reading the clock is allowed under AddressSanitizer, whose allocator makes this system call.
   const bool is_of_sanitizer =
       call->number == SYS_clock_gettime && __asan_report_present != nullptr;
-  if (text == nullptr || is_of_sanitizer || is_sanitizer_reporting())
+  if (text == nullptr || is_of_sanitizer || is_sanitizer_reporting() || is_ubsan_reporting())
     return allow_call(listener_, *call);
   if (objection_ == nullptr && call->escape != Escape::kLook)
     refused_call_ = system_call_name(call->number);
@@ -665,6 +678,13 @@ int guarded_getpid() {
 int guarded_gettid() {
   before_look("gettid");
   return static_cast<int>(::syscall(SYS_gettid));
+}
+
+// UndefinedBehaviorSanitizer calls this before it prints an error.
+[[gnu::weak]] void on_ubsan_report() __asm__("__ubsan_on_report");
+
+void on_ubsan_report() {
+  if (guard_here != nullptr) guard_here->on_ubsan_report();
 }
 
 // This replaces operator new.  It fills the memory that a service allocates with a byte that the

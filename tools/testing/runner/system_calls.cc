@@ -12,7 +12,9 @@
 #include <string_view>
 #include <vector>
 
+#include <dlfcn.h>
 #include <fcntl.h>
+#include <link.h>
 #include <linux/filter.h>
 #include <linux/seccomp.h>
 #include <sched.h>
@@ -168,6 +170,14 @@ std::optional<Escape> escape_of(const seccomp_data& call) {
   return rule == std::end(kRules) ? kOther : rule->escape;
 }
 
+// This does not use dladdr(), which needs a lock that the waiting thread may hold.
+bool is_of_ubsan(const seccomp_data& call) {
+  dl_find_object found{};
+  // NOLINTNEXTLINE(performance-no-int-to-ptr): the kernel passes the address as a number
+  return ::_dl_find_object(reinterpret_cast<void*>(call.instruction_pointer), &found) == 0 &&
+         std::string_view(found.dlfo_link_map->l_name).contains("/libubsan.so");
+}
+
 void answer(int listener, seccomp_notif_resp response) {
   // The result is ignored.  The answer fails if a signal has interrupted the waiting system call,
   // and that call is then restarted and reported to the listener again.
@@ -216,6 +226,7 @@ std::optional<HeldCall> receive_call(int listener, pid_t thread) {
   seccomp_notif held{};
   if (::ioctl(listener, SECCOMP_IOCTL_NOTIF_RECV, &held) != 0) return std::nullopt;
   if (static_cast<pid_t>(held.pid) != thread) return HeldCall{.id = held.id};
+  if (is_of_ubsan(held.data)) return HeldCall{.id = held.id, .is_of_ubsan = true};
   const std::optional<Escape> escape = escape_of(held.data);
   return HeldCall{held.id, held.data.nr, escape, escape == kLook ? path_of(held.data) : nullptr};
 }

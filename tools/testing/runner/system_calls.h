@@ -42,10 +42,12 @@ int hold_system_calls(Looks looks);
 struct HeldCall {
   std::uint64_t id = 0;
   int number = 0;
-  // Not set if the call is harmless, or comes from a child process.
+  // Not set if the call is harmless, or comes from a child process or from UBSan.
   std::optional<Escape> escape = {};
   // The file of an Escape::kLook, or null.  It is valid until the call is answered.
   const char* path = nullptr;
+  // True if the library of UndefinedBehaviorSanitizer makes the call.
+  bool is_of_ubsan = false;
 };
 
 // Receives a call once `listener` is readable.  Returns nullopt if a signal has withdrawn the call.

@@ -2,12 +2,16 @@
 
 #include <array>
 #include <chrono>
+#include <cstdint>
 #include <cstdlib>
 #include <regex>
 #include <sstream>
 #include <stdexcept>
 
 #include <gtest/gtest.h>
+#include <sys/socket.h>
+
+#include "protocol/fiber/sanitizer.h"
 
 #include "tools/testing/gtest.h"
 
@@ -31,6 +35,8 @@ enum class Bug : std::uint8_t {
   kEventMissing,
   kEventFromUnsavedField,
   kCountNotRestored,
+  kOpensSocket,
+  kOverflows,
 };
 
 class Stock {
@@ -41,6 +47,8 @@ class Stock {
     static std::uint64_t all_orders = 0;
     if (bug_ == Bug::kReadsClock)
       updated_ = std::chrono::system_clock::now().time_since_epoch().count();
+    if (bug_ == Bug::kOpensSocket) ::socket(AF_UNIX, SOCK_STREAM, 0);
+    if (bug_ == Bug::kOverflows) updated_ = items_ + INT64_MAX;
     if (command.is_from_tick) {
       if (bug_ != Bug::kEventMissing) command.emit("20");
       return std::to_string(items_ += 20);
@@ -143,6 +151,14 @@ TEST(UsersBugs, TheModelCheckerFindsThemToo) {
       explore_stock(Bug::kChecksOutsideTheLog, "barrier", "order=2"), ExitedWithCode(12), "");
 }
 
+TEST(UsersBugs, UndefinedBehaviourIsReportedInTheWordsOfTheSanitizer) {
+  if (!internal::has_address_sanitizer()) GTEST_SKIP() << "only the preset dev has the sanitizers";
+  const Result result = play_seeds(stock_with(Bug::kOverflows), 1);
+  ASSERT_FALSE(result.passed);
+  EXPECT_THAT(result.text, ::testing::HasSubstr("signed integer overflow"));
+  EXPECT_THAT(result.text, ::testing::Not(::testing::HasSubstr("The service")));
+}
+
 class UsersBug : public ::testing::TestWithParam<std::pair<Bug, const char*>> {};
 
 TEST_P(UsersBug, IsFoundWithAShortTimeline) {
@@ -175,6 +191,7 @@ INSTANTIATE_TEST_SUITE_P(
                       std::pair(Bug::kEventMissing, "events_add_up"),
                       std::pair(Bug::kEventFromUnsavedField, ", emit \""),
                       std::pair(Bug::kCountNotRestored, "the counts of orders differ"),
+                      std::pair(Bug::kOpensSocket, "The system call socket was refused"),
                       std::pair(Bug::kOverdraws, "never_negative"),
                       std::pair(Bug::kChecksOutsideTheLog, "it was enough")));
 
