@@ -224,7 +224,10 @@ def crash(folder):
     check("signal 11" in failures[0]["crash"] and "signal 6" in failures[1]["crash"], "it says what they died of")
     check(int(failures[0]["seed"]) < int(failures[1]["seed"]), "it goes on after the first")
     for failure in failures:
-        again = call("replay", failure["file"], cwd=folder)
+        # The signal may arrive before the run begins, when there is no plan to write yet.
+        has_plan = "while its plan was generated" not in failure["crash"]
+        check(bool(failure["file"]) == has_plan, f"a run that has begun leaves a plan file: {failure}")
+        again = call("replay", failure["file"] if has_plan else failure["seed"], cwd=folder)
         # Nothing is wrong with the run itself.
         expect_exit(again, 0)
 
