@@ -519,6 +519,9 @@ RequestHandler::Answer RequestHandler::answer(const ReadRequest& request, Instan
   // A read without an end gets an empty page, and no error, if nothing is learned from `from` on.
   if (!request.to && (!end || from > *end)) {
     if (auto lost = refusal_of_lost(reader_.gaps(), from)) return std::move(*lost);
+    // A machine that has just skipped to a truncation has learned nothing yet.  An empty page would
+    // hide that entries from `from` on were removed.
+    if (from < reader_.beginning()) return read(from, from);
     return Entries{};
   }
   return read(from, request.to ? *request.to : *end);
